@@ -158,9 +158,12 @@ pub enum FinalCrash {
 }
 
 impl Schedule {
-    /// Adds a change to the fate of one message.
+    /// Changes the fate of one message, in place of an earlier change to it.
     #[must_use]
     pub fn with_message(mut self, change: &MessageChange) -> Schedule {
+        self.message_changes.retain(|other| {
+            (&other.from, &other.to, other.number) != (&change.from, &change.to, change.number)
+        });
         self.message_changes.push(change.clone());
         self
     }

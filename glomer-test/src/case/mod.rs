@@ -50,6 +50,8 @@ table! {
         pub eventually: Option<String>,
         /// Whether a test checks the states after the recovery time.
         pub calms_down: bool,
+        /// The challenge whose targets the whole run must meet.
+        pub targets_of: Option<String>,
         /// Changes to single messages.
         pub what_if: Vec<MessageChange>,
         /// Values of the node options.

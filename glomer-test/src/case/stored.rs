@@ -53,8 +53,14 @@ impl Case {
             ("has-arguments", !self.args.is_empty()),
             ("calms-down", self.calms_down),
             ("requires-replies", self.rules.requires_replies),
+            ("requires-replication", self.rules.requires_replication),
         ] {
             settings.extend(is_set.then(|| (name.to_owned(), true.to_string())));
+        }
+        if let Some(challenge) = &self.targets_of
+            && !self.rules.is_shrunk
+        {
+            settings.insert("targets-of".to_owned(), challenge.clone());
         }
         settings
     }
@@ -145,6 +151,8 @@ impl Case {
                 .extend((BOOL.read)(text)?.then(|| Case::OMITTED_ARGUMENTS.to_owned())),
             "calms-down" => self.calms_down = (BOOL.read)(text)?,
             "requires-replies" => self.rules.requires_replies = (BOOL.read)(text)?,
+            "requires-replication" => self.rules.requires_replication = (BOOL.read)(text)?,
+            "targets-of" => self.targets_of = Some(text.to_owned()),
             "nodes" | "node-count" | "client-nodes" | "concurrency" | "time-limit" => {
                 return Err("the schedule has a key of its own for this; edit that key".to_owned());
             }
@@ -215,6 +223,8 @@ impl Case {
         self.nemesis = Some(self.faults().chain(further).cloned().collect());
         self.calms_down |= recorded.calms_down;
         self.rules.requires_replies |= recorded.rules.requires_replies;
+        self.rules.requires_replication |= recorded.rules.requires_replication;
+        self.targets_of = recorded.targets_of.take();
         self.schedule = Some(schedule);
         self.or(recorded).without_size()
     }

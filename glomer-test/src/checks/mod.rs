@@ -32,6 +32,20 @@ pub struct FailedCheck {
     pub text: String,
     /// The source location of the assertion. Earlier versions did not store it.
     pub place: Option<String>,
+    /// For a missed latency, the slowest value at its last node.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub slowest: Option<Arrival>,
+}
+
+/// The moment at which a value reached a node.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Arrival {
+    /// The value, as messages have it.
+    pub value: String,
+    /// The node.
+    pub node: String,
+    /// The time in ns.
+    pub time: i64,
 }
 
 /// Returns all findings of a run.

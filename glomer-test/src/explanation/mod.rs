@@ -29,14 +29,12 @@ use std::fmt::{self, Write};
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::internal::{Prominence, ReasonExt, Subject, shortened};
 use glomer_checkers_core::verdict::{Reason, Validity, Verdict};
+use glomer_engine::faults::MessageChange;
 use glomer_engine::faults::plan::Plan;
-use glomer_engine::faults::{Faults, MessageChange};
-use glomer_engine::internal::AnyWorkload;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::drivers::unhandled::ErrorEvent;
 use glomer_engine::internal::engine::journal::CrashEvent;
 use glomer_engine::internal::engine::problem::Problem;
-use glomer_engine::workloads::Setting;
 
 use self::draft::{Draft, Drafts, MAX_REASONS};
 use self::experiments::Experiments;
@@ -114,34 +112,6 @@ impl Explanation {
     pub fn map_reasons(mut self, new: impl Fn(&Reason) -> Reason) -> Explanation {
         self.reasons = self.reasons.iter().map(new).collect();
         self
-    }
-
-    /// Explains the verdicts on a run, and adds what happened to messages.
-    #[doc(hidden)]
-    pub fn of_run<'v>(
-        verdicts: impl IntoIterator<Item = (&'static str, &'v Verdict)>,
-        run: &Run,
-        workload: &AnyWorkload,
-        setting: &Setting,
-        _: &Faults,
-    ) -> Explanation {
-        let verdicts: Vec<(&str, &Verdict)> = verdicts.into_iter().collect();
-        let is_unavailable = verdicts
-            .iter()
-            .any(|(name, verdict)| *name == "availability" && verdict.validity() != Validity::True);
-        let why = Explanation::of_history(verdicts);
-        let plan = Plan {
-            setting: setting.clone(),
-            ..Plan::of(workload.clone(), 1)
-        };
-        let index = Index::new(run, &plan, None);
-        let drafts = why.reasons.into_iter().map(Draft::new).collect();
-        let drafts = Drafts {
-            all: collect::with_messages(drafts, is_unavailable, &index),
-            left_out: why.left_out,
-            ..Drafts::default()
-        };
-        Explanation::from_drafts(drafts, &Experiments::default())
     }
 
     /// Explains the verdict of a run, with what experiments have confirmed.

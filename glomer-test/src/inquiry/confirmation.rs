@@ -44,7 +44,7 @@ pub fn is_needed(lab: &Lab<'_>, first: &Trial) -> bool {
         return false;
     }
     first.suspected_shortcuts().is_some()
-        || first.validity() == Validity::True && (lab.misses_target)(first)
+        || first.validity() == Validity::True && !(lab.missed_targets)(first).is_empty()
 }
 
 /// Tells the user why the result takes longer.

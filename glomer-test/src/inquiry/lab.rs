@@ -11,8 +11,9 @@ use glomer_engine::internal::drivers::run::CrashedCheck;
 use super::limits::Limits;
 use super::nodes::{Nodes, Purpose};
 use crate::case::Case;
-use crate::judge::Trial;
+use crate::checks::finding::Finding;
 use crate::judge::recording::Recording;
+use crate::judge::{Ending, Trial};
 
 /// Runs and judges cases.
 #[allow(missing_debug_implementations, reason = "nodes hold closures")]
@@ -21,8 +22,8 @@ pub struct Lab<'a> {
     pub nodes: &'a dyn Nodes,
     /// Adds the findings of the user's own checks.
     pub check: &'a (dyn Fn(Trial) -> Trial + Sync),
-    /// Returns whether a run misses a target of its challenge. Targets count only for the run that is shown.
-    pub misses_target: &'a (dyn Fn(&Trial) -> bool + Sync),
+    /// Returns the targets of its challenge that a run misses. They count only for a valid run that the user asked for.
+    pub missed_targets: fn(&Trial) -> Vec<Finding>,
     /// Whether the user changes single messages, whose numbers would name others in another run.
     pub changes_messages: bool,
     /// The user's case, from which shrinking may draw further runs. `None` if the user chose the operations and faults.
@@ -44,7 +45,7 @@ impl<'a> Lab<'a> {
         Lab {
             nodes,
             check: &|trial| trial,
-            misses_target: &|_| false,
+            missed_targets: |_| Vec::new(),
             changes_messages: false,
             given: None,
             shrink_limit: None,
@@ -65,6 +66,15 @@ impl<'a> Lab<'a> {
 
     pub(super) fn judge(&self, case: Case, recording: Recording) -> Trial {
         (self.check)(Trial::from_recording(case, recording))
+    }
+
+    /// Adds the missed targets to a valid run.
+    pub fn with_targets(&self, trial: Trial) -> Trial {
+        if trial.ending() != Ending::Valid {
+            return trial;
+        }
+        let missed = (self.missed_targets)(&trial);
+        trial.with_findings(missed)
     }
 
     /// Runs a changed case. Returns `None` if the program that checks states crashes, which may only expect more data.

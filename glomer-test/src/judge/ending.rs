@@ -55,23 +55,19 @@ impl Ending {
     /// Returns the last line of the output. `caveat` is what a valid verdict would hide. The words are those
     /// of Maelstrom, if it has any, without its faces, whose characters many fonts lack.
     pub fn closing(self, caveat: Option<&str>, reader: Reader) -> String {
-        match (self, caveat, reader) {
-            (Ending::Valid, Some(caveat), _) => format!("Valid, but {caveat}."),
+        let line = match (self, caveat, reader) {
+            (Ending::Valid, Some(caveat), _) => return format!("Valid, but {caveat}."),
+            (Ending::Valid, None, _) => "Everything looks good!",
             (Ending::Unknown, _, Reader::Person) => {
-                "Unknown: no anomaly was found, but the checks could not decide.".to_owned()
+                "Unknown: no anomaly was found, but the checks could not decide."
             }
-            _ => self.closing_line().to_owned(),
-        }
-    }
-
-    /// Returns the last line of the output for a script, without a caveat.
-    pub fn closing_line(self) -> &'static str {
-        match self {
-            Ending::Valid => "Everything looks good!",
-            Ending::Unknown => "Errors occurred during analysis, but no anomalies found.",
-            Ending::Invalid => "Analysis invalid!",
-            Ending::Broken => "The run could not be completed.",
-        }
+            (Ending::Unknown, _, Reader::Script) => {
+                "Errors occurred during analysis, but no anomalies found."
+            }
+            (Ending::Invalid, ..) => "Analysis invalid!",
+            (Ending::Broken, ..) => "The run could not be completed.",
+        };
+        line.to_owned()
     }
 
     /// Returns the exit code.

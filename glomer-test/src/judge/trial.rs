@@ -308,6 +308,14 @@ impl Trial {
         !always_fails && !answers.is_rejected() && !self.misses_only_targets() && !needs_challenge
     }
 
+    /// Returns the target whose figure is the most important failure. No single event explains it.
+    pub fn missed_target(&self) -> Option<&FailedCheck> {
+        match self.failures().next()? {
+            Finding::MissedTarget(target) => Some(target),
+            _ => None,
+        }
+    }
+
     /// Returns whether the run would be valid without the targets of its challenge.
     pub fn misses_only_targets(&self) -> bool {
         self.has_failed()

@@ -207,10 +207,10 @@ impl Layout<'_> {
     fn why(&self) -> String {
         let shown = self.shown();
         let explanation = &shown.results.why;
-        let mut why = match (shown.problem_as_why(), shown.failures().next()) {
+        let mut why = match (shown.problem_as_why(), shown.missed_target()) {
             (Some((why, _)), _) => why,
             // One missed target does not follow from another.
-            (None, Some(Finding::MissedTarget(_))) => explanation.to_string(),
+            (None, Some(_)) => explanation.to_string(),
             (None, _) => explanation.for_screen(),
         };
         why.extend(

@@ -17,11 +17,12 @@ use glomer_checkers_core::verdict::Reason;
 use glomer_engine::internal::engine::problem::{Problem, ProblemKind};
 
 use self::results::Results;
+use self::summary::Summary;
 use crate::case::rules::ErrorRule;
 use crate::checks::finding::{Finding, Identity, Kind};
 use crate::explanation::words::errors::{panicked, without_backtraces};
 use crate::inquiry::Inquiry;
-use crate::judge::Trial;
+use crate::judge::{Ending, Trial};
 use crate::printable::quoted;
 
 /// Width of the results in an explanation.
@@ -60,11 +61,24 @@ impl Report {
             remedy.explain(&mut why);
         }
 
-        Report {
+        let mut report = Report {
             results: Results::new(&inquiry, why),
             evidence_of_problem,
             inquiry,
-        }
+        };
+        let is_valid = report.ending() == Ending::Valid;
+        report.set_caveat(
+            is_valid
+                .then(|| Summary::from_run(&report).caveat())
+                .flatten(),
+        );
+        report
+    }
+
+    /// Sets what the closing line of a valid run names. A challenge has the caveats of all its runs.
+    pub fn set_caveat(&mut self, caveat: Option<String>) {
+        self.results.caveat = caveat;
+        self.results.close_map();
     }
 
     /// Returns what a valid verdict would hide, each in a few words.

@@ -39,6 +39,8 @@ pub struct Results {
     /// Warnings, which do not affect the verdict: first those of the run, then those of the
     /// checkers.
     pub warnings: Vec<String>,
+    /// What a valid verdict would hide. The closing line names it.
+    pub caveat: Option<String>,
     /// Whether faults kept clients from asking anything, which makes the run inconclusive.
     pub asked_nothing: bool,
     /// How messages were delivered, if that may have hidden stale reads.
@@ -65,21 +67,22 @@ impl Results {
             checked: checked.clone(),
             why,
             warnings,
+            caveat: None,
             asked_nothing: false,
             delivery: None,
             messages_per_operation: None,
         }
     }
 
-    /// Writes the warnings, the explanation and the verdict to the end of the map.
+    /// Writes the warnings, the explanation, the caveat and the verdict to the end of the map.
     #[doc(hidden)]
-    #[must_use]
-    pub fn with_closed_map(mut self) -> Results {
+    pub fn close_map(&mut self) {
         let warnings = Edn::vector(self.warnings.iter().map(String::as_str));
         let last = [
             (WARNINGS, (!self.warnings.is_empty()).then_some(warnings)),
             (WHY, self.why.to_edn()),
             ("delivery", self.delivery.map(Edn::from)),
+            ("caveat", self.caveat.as_deref().map(Edn::from)),
             ("valid?", Some(self.validity.into())),
         ];
         for (key, value) in last {
@@ -90,7 +93,6 @@ impl Results {
                 self.map.insert(key, value);
             }
         }
-        self
     }
 }
 
@@ -115,7 +117,7 @@ pub fn validity(json: &str) -> serde_json::Result<Option<Validity>> {
 }
 
 impl Results {
-    /// Writes a trial in Maelstrom's terms.
+    /// Writes a trial in Maelstrom's terms. The map still lacks [its end](Results::close_map).
     pub(super) fn new(inquiry: &Inquiry, why: Explanation) -> Results {
         let trial = &inquiry.trial;
         let Trial {
@@ -164,18 +166,18 @@ impl Results {
             && !plan.latency.mean().is_zero()
             && plan.delivery == Delivery::InTurn
             && plan.workload.stale_reads_matter();
-        let results = Results {
+        Results {
             warnings: all.concat(),
             checked: checked.clone(),
             validity: trial.validity(),
             why,
+            caveat: None,
             asked_nothing: trial.judgement.inconclusive == Some(Inconclusive::Outage)
                 && !trial.answers.failed.is_empty(),
             delivery: hides.then_some(STALE_READS_MAY_HIDE),
             messages_per_operation: messages_per_operation(run),
             map,
-        };
-        results.with_closed_map()
+        }
     }
 }
 

@@ -78,13 +78,14 @@ impl Lab<'_> {
     ) -> io::Result<Inquiry> {
         let trial = self.run(case, plan, Purpose::Seed(thread, detail))?;
         if !confirmation::is_needed(self, &trial) {
-            return Ok(Inquiry::new(trial));
+            return Ok(Inquiry::new(self.with_targets(trial)));
         }
 
         emit(Event::Confirming(&trial))?;
         let known = trial.run.warnings.clone();
-        let inquiry = confirmation::confirm(self, trial);
+        let mut inquiry = confirmation::confirm(self, trial);
         emit(Event::Confirmed(&inquiry.trial, &known))?;
+        inquiry.trial = self.with_targets(inquiry.trial);
         Ok(inquiry)
     }
 }

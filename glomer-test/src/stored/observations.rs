@@ -13,7 +13,6 @@ use crate::case::rules::Rules;
 use crate::checks::FailedCheck;
 use crate::checks::finding::Finding;
 use crate::report::Report;
-use crate::report::summary::Summary;
 
 /// The rules of a run, and what its driver saw.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -35,7 +34,7 @@ pub struct Observations {
     /// The options that the user set and no node offered, with their values. The schedule has the others.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub unused_options: BTreeMap<String, String>,
-    /// The caveat of the closing line, for a command that lacks the workload and so cannot find it again.
+    /// The caveat of the closing line. A command that lacks the workload cannot find it again.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub caveat: Option<String>,
     violation: Option<Incident>,
@@ -82,7 +81,7 @@ impl Observations {
         });
         Observations {
             unused_options,
-            caveat: Summary::from_run(report).caveat(),
+            caveat: report.results.caveat.clone(),
             rules: report.rules,
             epilogue: Some(StoredEpilogue {
                 found: run.epilogue.clone(),
@@ -105,10 +104,11 @@ impl Observations {
         }
     }
 
-    /// Returns the observations of a run that has no judge, only a failed turn.
-    pub(crate) fn from_turn(violation: Option<Incident>) -> Observations {
+    /// Returns the observations of a run that has no judge: a failed turn, or a caveat.
+    pub(crate) fn unjudged(violation: Option<Incident>, caveat: Option<String>) -> Observations {
         Observations {
             violation,
+            caveat,
             ..Observations::default()
         }
     }

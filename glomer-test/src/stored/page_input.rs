@@ -11,8 +11,10 @@ use glomer_engine::internal::engine::journal::Journal;
 use glomer_runtime::driver::NodeName;
 
 use super::folder::NODE_LOGS;
+use crate::checks::FailedCheck;
+use crate::checks::finding::Finding;
 use crate::explanation::collect::incident;
-use crate::judge::Ending;
+use crate::judge::ending::{Ending, Reader};
 use crate::report::Report;
 use crate::report::diagram::Diagram;
 use crate::report::results::Results;
@@ -60,6 +62,10 @@ pub struct ReportInput<'a> {
     pub sliced: Vec<u64>,
     /// The turn at which the page opens.
     pub failed: Option<FailedTurn>,
+    /// The target of a challenge whose miss is the failure.
+    pub missed_target: Option<&'a FailedCheck>,
+    /// The node whose errors are the first reason.
+    pub erring: Option<&'a str>,
     /// The node whose process exited and so ended the run. The page opens at the end of its log.
     pub exited: Option<&'a str>,
 }
@@ -104,6 +110,8 @@ impl<'a> ReportInput<'a> {
         ReportInput {
             workload,
             exited: exit.and_then(|problem| problem.node.as_deref()),
+            missed_target: None,
+            erring: None,
             options: &[],
             seed: 0,
             replay: "",
@@ -142,10 +150,20 @@ impl<'a> ReportInput<'a> {
             problem: report.problems(),
             unrepeatable: report.inquiry.unrepeatable.as_deref(),
             ending: report.ending(),
+            missed_target: report.missed_target(),
+            erring: (report.run.node_errors.causes.first())
+                .filter(|_| matches!(report.failures().next(), Some(Finding::NodeErrors { .. })))
+                .map(|cause| &*cause.node),
             sliced: Diagram::sliced(report),
             nodes: &report.plan.setting.nodes,
             ..ReportInput::new(&report.plan.workload, &report.run, &report.results)
         }
+    }
+
+    /// Returns the closing line, as the terminal has it.
+    pub fn closing(&self) -> String {
+        self.ending
+            .closing(self.results.caveat.as_deref(), Reader::Person)
     }
 
     /// Returns the names of the nodes, each with the path of its log: `("n0", "node-logs/n0.log")`.

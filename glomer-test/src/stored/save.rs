@@ -11,7 +11,8 @@ use super::folder::{self, NODE_LOGS, SCHEDULE};
 use super::page_input::{PageWriter, ReportInput};
 use super::summary::RunSummary;
 use super::{events, logs};
-use crate::judge::Ending;
+use crate::judge::ending::{Ending, Reader};
+use crate::report::results::Results;
 use crate::report::{Report, results};
 
 /// The files with the whole history of a run.
@@ -39,6 +40,15 @@ pub fn files_in(dir: &Path) -> Vec<String> {
     files.map(str::to_owned).collect()
 }
 
+/// The files that storing a run writes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Files {
+    /// All of a new run.
+    All,
+    /// The results, the summary and the page of a stored run. The long values of its history have left the memory.
+    Words,
+}
+
 /// Stores a judged run in `dir`, with its schedule and the logs of nodes in this process. `replay` and `challenge` are
 /// the commands for its page.
 ///
@@ -50,22 +60,29 @@ pub fn report(
     summary: &RunSummary,
     replay: &str,
     challenge: Option<&str>,
+    files: Files,
 ) -> io::Result<()> {
+    let options = report.case.described(&report.plan);
+    let page = ReportInput {
+        challenge,
+        ..ReportInput::of(report, &options, replay)
+    };
     folder::make_dir(dir)?;
     folder::mark_unfinished(dir)?;
     // The schedule may fill the disk, and the results matter more.
-    write_results(dir, &report.results.map, report.ending())?;
+    write_results(dir, &report.results, report.ending())?;
+    if files == Files::Words {
+        summary.write(dir)?;
+        folder::mark_finished(dir)?;
+        return write_page(dir, &page);
+    }
+
     folder::write_with(&dir.join(SCHEDULE), |file| {
         report.run.schedule.write_json(report.rules.is_shrunk, file)
     })?;
     if let Some(records) = &report.logs.records {
         logs::write_records(records, &dir.join(NODE_LOGS), report.run.startup)?;
     }
-    let options = report.case.described(&report.plan);
-    let page = ReportInput {
-        challenge,
-        ..ReportInput::of(report, &options, replay)
-    };
     run(dir, &page, summary)
 }
 
@@ -75,6 +92,10 @@ pub fn report(
 /// If a file cannot be written.
 pub fn run(dir: &Path, run: &ReportInput<'_>, summary: &RunSummary) -> io::Result<()> {
     data(dir, &dir.join(NODE_LOGS), run, summary)?;
+    write_page(dir, run)
+}
+
+fn write_page(dir: &Path, run: &ReportInput<'_>) -> io::Result<()> {
     PageWriter::registered().map_or(Ok(()), |pages| (pages.write)(dir, run))
 }
 
@@ -89,7 +110,7 @@ pub fn data(
     summary: &RunSummary,
 ) -> io::Result<()> {
     folder::mark_unfinished(dir)?;
-    write_results(dir, &run.results.map, run.ending)?;
+    write_results(dir, run.results, run.ending)?;
     let spooled = HISTORIES.map(|name| dir.join(NODE_LOGS).join(name));
     if spooled.iter().all(|file| file.exists()) {
         for (file, name) in spooled.iter().zip(HISTORIES) {
@@ -107,11 +128,12 @@ pub fn data(
 }
 
 /// Writes the results as EDN, as JSON, and as the end of Maelstrom's log.
-fn write_results(dir: &Path, map: &Edn, ending: Ending) -> io::Result<()> {
+fn write_results(dir: &Path, results: &Results, ending: Ending) -> io::Result<()> {
+    let map = &results.map;
     let text = map.pretty(Edn::RESULTS_WIDTH);
     folder::write(&dir.join("results.edn"), &text)?;
     folder::write(&dir.join(results::FILE), &results::json(map)?)?;
-    let closing = ending.closing_line();
+    let closing = ending.closing(results.caveat.as_deref(), Reader::Script);
     folder::write(
         &dir.join(JEPSEN_LOG),
         &format!("{}\n\n\n{closing}\n", text.trim_end()),

@@ -110,6 +110,9 @@ pub struct RunSummary {
     /// The challenge that the run, or the one that it was shrunk from, belongs to.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub challenge: Option<ChallengeSeed>,
+    /// For a run of a search, the options of that search, without what the seed drew.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub search: Option<Vec<String>>,
     /// Version of the Glomer that stored the run. Earlier versions stored neither it nor the fields
     /// below, and no file of [events](super::events).
     #[serde(default)]
@@ -225,6 +228,8 @@ impl RunSummary {
                 .map(|reason| reason.messages().to_vec())
                 .collect(),
             subjects: subjects.collect(),
+            findings: (results.caveat.clone())
+                .map(|caveat| Observations::unjudged(None, Some(caveat))),
             verdict: Some(results.validity.to_string()),
             seconds: Some(history.0.last().map_or(0, |op| op.time) as f64 / 1e9),
             glomer: Some(env!("CARGO_PKG_VERSION").to_owned()),
@@ -232,6 +237,16 @@ impl RunSummary {
             entries: Some(history.0.len()),
             ..RunSummary::default()
         }
+    }
+
+    /// Returns what the verdict hides, if it is valid.
+    pub fn caveat(&self) -> Option<&str> {
+        let is_valid = self.verdict == Some(Validity::True.to_string());
+        self.findings
+            .as_ref()?
+            .caveat
+            .as_deref()
+            .filter(|_| is_valid)
     }
 
     /// Returns what repetitions of the run showed.

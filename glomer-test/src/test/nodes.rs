@@ -166,7 +166,11 @@ impl Test {
         let failed = self.checks.iter().filter_map(|check| {
             let (text, place) = catch_failure(|| check(&tested)).err()?;
             let place = Some(place);
-            Some(Finding::FailedCheck(FailedCheck { text, place }))
+            Some(Finding::FailedCheck(FailedCheck {
+                text,
+                place,
+                slowest: None,
+            }))
         });
         let failed: Vec<Finding> = failed.collect();
 

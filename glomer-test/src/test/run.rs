@@ -150,6 +150,9 @@ impl Test {
                 Style::Calls,
             )?;
             (case, warnings) = (replay.case, replay.warnings);
+            warnings.extend(case.targets_of.take().map(|challenge| {
+                format!("only the command checks the targets of challenge {challenge}, so the replay may miss them and pass")
+            }));
             // The command records no disk latency if its disks took no time.
             if schedule.has_common_defaults() || !replay.recorded.program.is_empty() {
                 case.disk_latency.get_or_insert(Latency::default());

@@ -9,7 +9,7 @@ use std::{io, thread};
 use glomer_checkers_core::checker::Availability;
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{History, Op, OpType, Process};
-use glomer_checkers_core::verdict::{Reason, Validity, Verdict};
+use glomer_checkers_core::verdict::{Reason, Verdict};
 use glomer_engine::internal::drivers::node_records::NodeRecords;
 use glomer_engine::internal::drivers::run::{Incident, Run};
 use glomer_engine::internal::engine::journal::{EventKind, Journal, NetEvent};
@@ -77,21 +77,15 @@ fn write(dir: &Path, failed: &FailedCluster<'_>) -> io::Result<()> {
         map.insert(WARNINGS, Edn::vector(warnings.iter().map(String::as_str)));
     }
     let results = Results {
-        validity: Validity::False,
         map,
-        checked,
-        why,
-        warnings,
-        asked_nothing: false,
-        delivery: None,
-        messages_per_operation: None,
+        ..Results::of_history(&run.history, &checked, why, warnings)
     };
     let summary = RunSummary {
         clock: Some("virtual".to_owned()),
         seed: Some(failed.seed),
         seconds: Some(run.end() as f64 / 1e9),
         test_command: Some(replay.clone()),
-        findings: Some(Observations::from_turn(run.violation.clone())),
+        findings: Some(Observations::unjudged(run.violation.clone(), None)),
         ..RunSummary::from_results(WORKLOAD, failed.nodes, &run.history, &results)
     };
     let workload = stand_in::workload(WORKLOAD, Verdict::new(false));

@@ -12,7 +12,7 @@ use crate::printable::quoted;
 use crate::report::Report;
 use crate::stored::folder::{self, SCHEDULE, SMALLEST};
 use crate::stored::page_input::PageWriter;
-use crate::stored::save;
+use crate::stored::save::{self, Files};
 use crate::stored::summary::RunSummary;
 
 const FOLDER: &str = "glomer-reports";
@@ -65,7 +65,14 @@ pub(super) fn write(
             test_command: replay.clone(),
             ..RunSummary::from_run(report, report.case.described(&report.plan))
         };
-        save::report(dir, report, &summary, &replay.unwrap_or_default(), None)
+        save::report(
+            dir,
+            report,
+            &summary,
+            &replay.unwrap_or_default(),
+            None,
+            Files::All,
+        )
     };
     write(dir, whole, Some(command_for(whole.seed)))?;
     let Some(smallest) = smallest else {

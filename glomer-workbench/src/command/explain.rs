@@ -8,11 +8,9 @@ use std::process::ExitCode;
 
 use glomer_engine::internal::Workloads;
 use glomer_test::internal::case::option;
-use glomer_test::internal::checks::finding::Finding;
 use glomer_test::internal::judge::Ending;
 use glomer_test::internal::report::blocks::Blocks;
 use glomer_test::internal::report::diagram::Diagram;
-use glomer_test::internal::report::summary::Summary;
 use glomer_test::internal::stored::folder::{self, SCHEDULE, SMALLEST};
 
 use crate::command::stored::page::PageOf;
@@ -78,9 +76,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
         print(format!("\n{}\n", Diagram::whole(&report, layout::width())))?;
     }
     if !why.is_empty() {
-        // A target is about the whole run, and cites no message.
-        let misses_target = matches!(report.failures().next(), Some(Finding::MissedTarget(_)));
-        if !args.all && !misses_target {
+        if !args.all && report.missed_target().is_none() {
             let diagram = Diagram::of(&report, layout::width());
             print_paragraph(diagram.in_lines(DIAGRAM_LINES, &way_to_all(&args.dir)))?;
         }
@@ -90,9 +86,9 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
                 .trim_start_matches('\n')
                 .into(),
         )?;
-        paint.print_why(&why.brief())?;
+        paint.print_why(why.brief())?;
         for trail in &why.trails {
-            paint.print_why(&trail.to_string())?;
+            paint.print_why(trail.to_string())?;
         }
         if let Some(way) = report.way_to_remedy(&std::path::absolute(args.dir.join(SCHEDULE))?) {
             print(&way)?;
@@ -110,7 +106,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
             command,
         ))?;
     }
-    paint.print_closing(&Summary::from_run(&report))?;
+    paint.print_closing(&report)?;
     if let Some(page) = page {
         print_error(&format!("Full report: {}", page.display()));
     }

@@ -1,5 +1,5 @@
-//! The report of a run: the plots `latency.svg` and `rate.svg`, and the page `index.html`. The
-//! messages of a long run are in `messages/`.
+//! The report of a run: the plots `latency.svg` and `rate.svg`, and the page `index.html`. The page loads
+//! states, and the later messages and operations of a long run, from `messages/`.
 
 mod clients;
 pub mod compare;
@@ -35,10 +35,13 @@ inventory::submit! { PageWriter { write, link_smallest } }
 /// Styles of all pages.
 pub(crate) const STYLE: &str = include_str!("page.css");
 
+/// The folder with the files that the page loads.
+pub(crate) const PARTS: &str = "messages";
+
 /// Writes the report of a run to the directory `dir`, which exists and has the logs.
 ///
 /// The size of each file has a limit, and a file says what it leaves out. The page needs no other
-/// files except the messages of a long run.
+/// files except those in `messages/`.
 ///
 /// # Errors
 /// If a file cannot be written, or an existing log cannot be read.
@@ -60,14 +63,7 @@ pub fn write_within(max_message_bytes: u64, dir: &Path, run: &ReportInput<'_>) -
     // The plots end a little after the last operation.
     let end = run.history.0.last().map_or(0, |op| op.time);
     let until = (plot::seconds(end) * 1.01).max(1.0);
-    let messages = dir.join("messages");
     let reasons = run.results.why.reasons();
-    let write_part = |name: &str, part: &str| {
-        if !messages.exists() {
-            folder::make_dir(&messages)?;
-        }
-        folder::write(&messages.join(name), part)
-    };
     let diagram = lamport::diagram(
         run.journal,
         faults,
@@ -75,7 +71,7 @@ pub fn write_within(max_message_bytes: u64, dir: &Path, run: &ReportInput<'_>) -
         &run.sliced,
         failed,
         max_message_bytes,
-        write_part,
+        |name, part| write_part(dir, name, part),
     )?;
     // Without an error, the explanation has read all messages, too.
     run.journal.readable()?;
@@ -85,7 +81,7 @@ pub fn write_within(max_message_bytes: u64, dir: &Path, run: &ReportInput<'_>) -
     let rate = rate::svg(&operations[..main_phase_len], plotted, until);
     folder::write(&dir.join("latency.svg"), &latency)?;
     folder::write(&dir.join("rate.svg"), &rate)?;
-    let opening = playback::Opening::new(run, &diagram);
+    let opening = playback::Opening::new(dir, run, &diagram)?;
     let clients = clients::ClientNames::new(&operations, run.journal);
     let scene = playback::scene(dir, run, &operations, &clients, faults, &diagram, &opening)?;
     let shown = page::PageParts {
@@ -102,6 +98,12 @@ pub fn write_within(max_message_bytes: u64, dir: &Path, run: &ReportInput<'_>) -
         files: &save::files_in(dir),
     };
     folder::write(&dir.join("index.html"), &screen::html(run, &shown))
+}
+
+/// Writes a file that the page in `dir` loads.
+fn write_part(dir: &Path, name: &str, content: &str) -> io::Result<()> {
+    folder::make_dir(&dir.join(PARTS))?;
+    folder::write(&dir.join(PARTS).join(name), content)
 }
 
 /// Links the page in `dir` and the page of the smallest run that fails in the same way, in `smallest`

@@ -28,6 +28,7 @@ impl Ended {
 }
 
 /// An invocation, with its completion if it has one.
+#[derive(Clone, Copy)]
 pub(super) struct Pair<'a> {
     pub(super) invocation: &'a Op,
     pub(super) completion: Option<&'a Op>,

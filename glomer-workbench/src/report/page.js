@@ -15,6 +15,10 @@ class Tabs {
     return this.#current === this.#first;
   }
 
+  showFirst() {
+    this.show(this.#first.hash.slice(1));
+  }
+
   get isWide() {
     return "wide" in this.#current.dataset;
   }
@@ -32,7 +36,7 @@ class Tabs {
   }
 }
 
-// The filter is in the address, for links to a filtered view: index.html#history?f=read&outcome=fail
+// The table of the history, with its filter.
 class HistoryTable {
   #root;
   #form;
@@ -40,18 +44,22 @@ class HistoryTable {
   #texts;
   #selected;
 
-  // `select` is called with the index of the operation whose row the user clicks.
-  constructor(root, select) {
+  // `select` is called with the index of the operation whose row the user clicks, and `filtered` after a change of the filter.
+  constructor(root, select, filtered) {
     this.#root = root;
     this.#form = root.querySelector(".filter");
     this.#rows = [...root.querySelectorAll("tbody tr")];
     this.#form.addEventListener("submit", (event) => event.preventDefault());
     this.#form.addEventListener("input", () => {
       this.#filter();
-      const set = [...new FormData(this.#form)].filter(([, value]) => value);
-      window.history.replaceState(null, "", `#history${set.length ? `?${new URLSearchParams(set)}` : ""}`);
+      filtered();
     });
     root.querySelector("tbody").addEventListener("click", ({ target }) => select(Number(target.closest("tr").id.slice("op-".length))));
+  }
+
+  // The fields of the filter that have a value.
+  get query() {
+    return [...new FormData(this.#form)].filter(([, value]) => value);
   }
 
   // Sets the filter to the values of a query.
@@ -64,12 +72,13 @@ class HistoryTable {
     const { text, f, outcome } = this.#form.elements;
     const wanted = text.value.trim().toLowerCase();
     const rows = this.#rows;
-    this.#texts ??= rows.map((row) => row.textContent.toLowerCase());
+    const hasValue = matcher(wanted);
+    this.#texts ??= rows.map((row) => [...row.querySelectorAll(".key, .value")].map((cell) => cell.textContent.toLowerCase()));
     rows.forEach((row, i) => {
       const matches = (field, value) => !field.value || field.value === value;
-      row.hidden = !(matches(f, row.dataset.f) && matches(outcome, row.dataset.outcome) && this.#texts[i].includes(wanted));
+      row.hidden = !(matches(f, row.dataset.f) && matches(outcome, row.dataset.outcome) && (!wanted || this.#texts[i].some((body) => hasValue({ body }))));
     });
-    this.#form.querySelector("output").value = `${count(rows.filter(({ hidden }) => !hidden).length)} of ${count(rows.length)} operations`;
+    this.#form.querySelector("output").value = `${count(rows.filter(({ hidden }) => !hidden).length)} of ${count(rows.length)} rows`;
   }
 
   // Marks the row with this entry of the history, and scrolls to it.

@@ -20,7 +20,7 @@ use super::edn_view;
 use super::lamport::{self, Diagram};
 use super::operations::{Ended, Pair, functions, quantile};
 use super::playback::Opening;
-use super::text::{address, count, duration, excerpt, moment, printable, prose, shorten};
+use super::text::{address, count, duration, excerpt, moment, printable, shorten};
 
 /// An option with a longer value gets a line of its own.
 const NARROW: usize = 24;
@@ -123,13 +123,13 @@ fn heading(title: &str, file: &str) -> Markup {
 pub(super) fn overview(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
     html! {
         (tiles(run, shown))
-        @if !shown.operations.is_empty() { (by_function(shown.operations)) }
+        @if !counted(shown).is_empty() { (by_function(&counted(shown))) }
         @match run.unrepeatable {
             _ if run.replay.is_empty() => {}
             None => { h2 { "Reproduce this run" } }
             Some(why) => {
                 h2 { "This run cannot be reproduced" }
-                p { (prose(why)) }
+                p { (printable(why)) }
                 p { "This command gives its clients and faults the same seed:" }
             }
         }
@@ -163,28 +163,40 @@ pub(super) fn later_messages(run: &ReportInput<'_>) -> usize {
     })
 }
 
+/// Returns the operations that the results count: those of the main phase that ended.
+pub(super) fn counted<'a>(shown: &PageParts<'a>) -> Vec<Pair<'a>> {
+    let main_phase = shown.operations[..shown.main_phase_len].iter();
+    main_phase
+        .filter(|pair| pair.completion.is_some())
+        .copied()
+        .collect()
+}
+
+/// A tile with the name of a figure of the results has that figure.
 fn tiles(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
-    let (operations, probes) = shown.operations.split_at(shown.main_phase_len);
+    let operations = counted(shown);
     let ok = operations
         .iter()
         .filter(|o| o.outcome() == Ended::Ok)
         .count();
     let latencies = latencies(operations.iter());
-    let last = operations.iter().filter(|o| o.invocation.is_final);
-    let last = last.count();
-    let mut tiles: Vec<(&str, String)> = vec![("operations", count(operations.len() - last))];
-    if last > 0 {
-        tiles.push(("final operations", count(last)));
-    }
-    if !probes.is_empty() {
-        tiles.push(("probes", count(probes.len())));
-    }
+    let mut tiles: Vec<(&str, String)> = vec![("operations", count(operations.len()))];
+    let further = [
+        (
+            "of them final",
+            operations.iter().filter(|o| o.invocation.is_final).count(),
+        ),
+        ("never ended", shown.main_phase_len - operations.len()),
+        ("probes", shown.operations.len() - shown.main_phase_len),
+    ];
+    let further = further.into_iter().filter(|(_, number)| *number > 0);
+    tiles.extend(further.map(|(name, number)| (name, count(number))));
     if !operations.is_empty() {
         let share = 100.0 * ok as f64 / operations.len() as f64;
         // Round down, so that "100 %" means all operations.
         tiles.push(("ok", format!("{:.1} %", (share * 10.0).floor() / 10.0)));
     }
-    for (name, q) in [("median latency", 0.5), ("p99 latency", 0.99)] {
+    for (name, q) in [("median response time", 0.5), ("p99 response time", 0.99)] {
         tiles.extend(quantile(&latencies, q).map(|latency| (name, duration(latency))));
     }
     let stable = |quantile| set_full::latency(&run.results.checked.workload, quantile);
@@ -196,10 +208,10 @@ fn tiles(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
     let later = later_messages(run);
     // A history without messages does not show how many the run had.
     if messages > 0 || operations.is_empty() {
-        tiles.push(("messages", count(messages.saturating_add(later))));
+        tiles.push(("messages", count(messages)));
     }
     if later > 0 {
-        tiles.push(("main-phase messages", count(messages)));
+        tiles.push(("later messages", count(later)));
     }
     if let Some(per_operation) = run.results.messages_per_operation {
         tiles.push(("server messages per op", format!("{per_operation:.2}")));
@@ -281,7 +293,7 @@ fn effect(run: &ReportInput<'_>, fault: &FaultPeriod) -> Markup {
         @if let Some(text) = words::effect(fault) { (printable(&shorten(&text, LONGEST_EFFECT))) }
         @for event in crashes.filter(|event| fault.killed(&event.node)) {
             @if event.crash.after.is_some() || event.crash.undid_something() {
-                div { (prose(&format!("{} {}", event.node, event.crash))) }
+                div { (printable(&format!("{} {}", event.node, event.crash))) }
             }
         }
     }
@@ -345,7 +357,7 @@ pub(super) fn history(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
     html! {
         @if total > rows.len() {
             p.note {
-                "The first " (count(MAX_ROWS)) " of " (count(total)) " operations"
+                "The first " (count(MAX_ROWS)) " of " (count(total)) " rows"
                 @if rows.len() > MAX_ROWS {
                     ", and " (count(rows.len() - MAX_ROWS)) " that the results name"
                     @if first_probe.is_some() { " or that follow the main phase" }
@@ -357,7 +369,7 @@ pub(super) fn history(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
             }
         }
         form.filter.toolbar {
-            input type="search" name="text" placeholder="Filter, such as 42" aria-label="Filter by text";
+            input type="search" name="text" placeholder="Filter, such as 42" aria-label="Filter by value";
             select name="f" aria-label="Kind of operation" {
                 option value="" { "every kind" }
                 @for name in names { option value=(name) { (name) } }
@@ -367,7 +379,7 @@ pub(super) fn history(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
                 @for outcome in Ended::ALL { option value=(outcome.name()) { (outcome.name()) } }
                 option value="nemesis" { "nemesis" }
             }
-            output { (count(rows.len())) " of " (count(rows.len())) " operations" }
+            output { (count(rows.len())) " of " (count(rows.len())) " rows" }
             @let file = if run.history.0.is_empty() { "probes.edn" } else { "history.edn" };
             a href=(file) { (file) }
         }

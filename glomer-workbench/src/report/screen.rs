@@ -1,7 +1,6 @@
 //! `index.html`: one screen with the timeline, the explanation, a main pane with tabs, and the details of
 //! the selected moment.
 
-use glomer_test::internal::judge::ending::Reader;
 use glomer_test::internal::stored::page_input::ReportInput;
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 
@@ -45,12 +44,12 @@ pub(super) fn html(run: &ReportInput<'_>, shown: &PageParts<'_>) -> String {
                 style { (PreEscaped(STYLE)) (PreEscaped(playback::STYLE)) (PreEscaped(SCREEN_STYLE)) }
             }
             body {
-                header class=(verdict) {
+                header class=(verdict) data-caveat[run.results.caveat.is_some()] {
                     p.brand { "glomer" }
                     h1 { (run.workload) " " span.badge { (verdict) } }
                     p.closing {
                         @if run.is_running { "This run has not ended yet." }
-                        @else { (run.ending.closing(None, Reader::Person)) }
+                        @else { (run.closing()) }
                     }
                     (keys())
                 }
@@ -99,7 +98,7 @@ fn panes(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
     let wanted = if shown.logs.iter().any(|log| log.is_traceback_of(run.exited)) {
         Some("logs")
     } else {
-        (!shown.opening.conflict.is_empty()).then_some("operations")
+        shown.opening.tab
     };
     let first = tabs
         .iter()

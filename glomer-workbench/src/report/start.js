@@ -7,7 +7,7 @@
   const { operations } = player;
   const diagram = find("#messages") && showDiagram(find("#messages"), run, player);
   const bars = find("#operations") && new Bars(find("#operations"), operations, run.scene.conflict, player);
-  const table = find("#history") && new HistoryTable(find("#history"), (index) => operations.find(index) && player.select(operations.find(index)));
+  const table = find("#history") && new HistoryTable(find("#history"), (index) => operations.find(index) && player.select(operations.find(index)), remember);
 
   document.querySelectorAll("pre.replay").forEach((command) => command.after(copyButton(command)));
   const remedy = find(".remedy");
@@ -31,9 +31,12 @@
     if (why.scrollHeight > why.clientHeight) why.querySelector(".trail .current")?.scrollIntoView({ block: "nearest" });
   });
   player.addEventListener("follow", () => diagram?.redraw());
-  player.addEventListener("rest", () => {
-    if (!tabs.isWide && tabs.name !== "history") window.history.replaceState(null, "", `#${player.place}${tabs.isFirst ? "" : `?tab=${tabs.name}`}`);
-  });
+  player.addEventListener("rest", remember);
+  player.addEventListener("operations", redraw);
+
+  function remember() {
+    player.remember([...(tabs.isFirst ? [] : [["tab", tabs.name]]), ...(table?.query ?? [])]);
+  }
 
   function redraw() {
     if (!isOpen) return;
@@ -45,9 +48,9 @@
 
   // Shows the tab that the address names. For a moment, it leaves a tab that cannot show the moment.
   function recallTab() {
-    const [name, text] = location.hash.slice(1).split("?");
-    const query = new URLSearchParams(text);
-    if (name === "history" && text) table?.recall(query);
+    const { name, query, isWhole } = readAddress();
+    if (isWhole) tabs.showFirst();
+    if (isWhole || query.size) table?.recall(query);
     if (tabs.show(query.get("tab") ?? name)) return;
     const [, what] = /^(moment|event|time|op|follow)-/.exec(name) ?? [];
     if (what === "event" ? find("#messages")?.hidden : what && tabs.isWide) {
@@ -59,8 +62,10 @@
     const before = tabs.name;
     recallTab();
     if (tabs.name !== before) redraw();
-    if (await player.recall(location.hash)?.then(() => true)) find(".main").scrollIntoView({ block: "nearest" });
-    if (location.hash.startsWith("#event-")) diagram?.reveal(player.step);
+    const { name, isWhole } = readAddress();
+    if (await player.recall()) find(".main").scrollIntoView({ block: "nearest" });
+    if (name.startsWith("event-")) diagram?.reveal(player.step);
+    if (!isWhole) remember();
   }
   onAddress(recall);
 

@@ -3,7 +3,6 @@
 use std::borrow::Cow;
 use std::fmt::{self, Display, Write};
 
-use maud::{Markup, html};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
 /// Replaces the characters that XML cannot contain, not even escaped (XML 1.0, production 2).
@@ -13,34 +12,6 @@ pub(super) fn printable(text: &str) -> Cow<'_, str> {
         text.replace(forbidden, "\u{fffd}").into()
     } else {
         text.into()
-    }
-}
-
-/// Returns a sentence in which the words between backticks are code. Backticks within a quoted string belong
-/// to a user's value, and stay. So does a backtick without a partner.
-pub(super) fn prose(text: &str) -> Markup {
-    let text = printable(text);
-    let mut spans = Vec::new();
-    let mut done = 0;
-    let mut opening = None;
-    let mut is_quoted = false;
-    for (at, c) in text.char_indices() {
-        match (c, opening) {
-            ('"', None) if !text[..at].ends_with('\\') => is_quoted = !is_quoted,
-            ('`', None) if !is_quoted => opening = Some(at),
-            ('`', Some(start)) => {
-                if start + 1 < at {
-                    spans.push((&text[done..start], &text[start + 1..at]));
-                    done = at + 1;
-                }
-                opening = None;
-            }
-            _ => {}
-        }
-    }
-    html! {
-        @for (before, span) in spans { (before) code { (span) } }
-        (text[done..])
     }
 }
 

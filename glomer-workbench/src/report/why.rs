@@ -17,7 +17,7 @@ use maud::{Markup, html};
 use super::clients::ClientNames;
 use super::operations::Ended;
 use super::page::{self, PageParts};
-use super::text::{count, printable, prose};
+use super::text::{count, printable};
 use super::{edn_view, lamport};
 
 /// Maximum number of parts of the results that are shown as not valid.
@@ -72,7 +72,7 @@ pub(super) fn view(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
         }
         @if results.validity == Validity::True && run.problem.is_none() {
             div.verdict {
-                h2 { "The run is valid" }
+                h2 { "The run is valid" @if let Some(caveat) = &results.caveat { ", but " (printable(caveat)) } }
                 (evidence(run, shown))
                 p { "See its " a href="#overview" { "figures" } " and the " a href="#results" { "results" } " of its checkers." }
             }
@@ -80,7 +80,7 @@ pub(super) fn view(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
         @if !results.warnings.is_empty() {
             div.problem.warning {
                 h2 { "Warnings" }
-                @for warning in &results.warnings { p { (prose(warning)) } }
+                @for warning in &results.warnings { p { (printable(warning)) } }
             }
         }
         @if !run.node_errors.causes.is_empty() {
@@ -94,9 +94,9 @@ pub(super) fn view(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
 
 /// Returns what a valid run examined: the operations of each function, the faults and the messages.
 fn evidence(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
-    let (operations, probes) = shown.operations.split_at(shown.main_phase_len);
+    let probes = &shown.operations[shown.main_phase_len..];
     let mut functions: BTreeMap<String, (usize, usize)> = BTreeMap::new();
-    for operation in operations {
+    for operation in page::counted(shown) {
         let (ok, all) = functions
             .entry(operation.invocation.f.to_string())
             .or_default();
@@ -146,7 +146,7 @@ fn reason_view(
     };
     html! {
         div.reason {
-            p.headline { b { (prose(reason.headline())) "." } }
+            p.headline { b { (printable(reason.headline())) "." } }
             @for (line, subjects) in reason.lines_with_subjects() {
                 p.because { (linked(&line, subjects.iter().find_map(address).as_deref())) }
             }
@@ -210,8 +210,8 @@ fn linked(phrase: &Phrase, moment: Option<&str>) -> Markup {
             @let text = Phrase(piece.to_vec()).to_string();
             @match (&piece[0], moment) {
                 (Part::Operation(index, _), _) => a href={ "#op-" (index) } { (text) },
-                (_, Some(moment)) if position == 0 => a.moment href=(moment) title="Show this moment" { (prose(&text)) },
-                _ => { (prose(&text)) }
+                (_, Some(moment)) if position == 0 => a.moment href=(moment) title="Show this moment" { (printable(&text)) },
+                _ => { (printable(&text)) }
             }
         }
     }
@@ -225,7 +225,7 @@ fn node_errors(causes: &[Cause]) -> Markup {
                 p {
                     b { (cause.node) } ", "
                     (count(usize::try_from(cause.count).unwrap_or(usize::MAX))) "×: "
-                    (prose(&cause.cause))
+                    (printable(&cause.cause))
                 }
                 pre title="The first error" { (printable(&cause.sample)) }
             }
@@ -278,7 +278,7 @@ fn find_failed_parts(
             }
         }
         @if !meanings.is_empty() {
-            ul.meanings { @for (name, meaning) in meanings { li { b { (name) } ": " (prose(meaning)) "." } } }
+            ul.meanings { @for (name, meaning) in meanings { li { b { (name) } ": " (printable(meaning)) "." } } }
         }
     });
 }

@@ -37,7 +37,7 @@ fn a_cluster_writes_its_page() {
         // The assertion, with its source location.
         "tests/it/explain/reports.rs:",
         "assertion failed: cluster.state_text",
-        "node-logs/n0.states.js",
+        "messages/n0.states.js",
         // With this command, the page repeats the test with another fate of a message.
         r#""replay":"GLOMER_SEED=0 cargo test -p glomer-tests explain::reports::a_cluster_writes_its_page""#,
     ] {

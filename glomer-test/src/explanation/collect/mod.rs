@@ -92,7 +92,7 @@ fn is_of_driver(finding: &Finding) -> bool {
 }
 
 /// Completes the drafts of checkers, which see no messages. `is_unavailable` says whether too few operations succeeded.
-pub(super) fn with_messages<'a>(
+fn with_messages<'a>(
     mut drafts: Vec<Draft<'a>>,
     is_unavailable: bool,
     index: &'a Index<'_>,

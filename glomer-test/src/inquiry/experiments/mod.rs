@@ -60,7 +60,7 @@ pub(super) fn run(inquiry: &mut Inquiry, is_minimal: bool, budget: &mut Budget<'
     // If runs differ, a second one says nothing about the first.
     let is_repeatable = trial.can_run_again() && inquiry.unrepeatable.is_none();
     let has_failure = trial.validity() == Validity::False || trial.run.problem.is_some();
-    if !has_failure || !is_repeatable {
+    if !has_failure || !is_repeatable || trial.missed_target().is_some() {
         return;
     }
 

@@ -102,6 +102,7 @@ impl Series<'_> {
         if is_rejected || waited_in_vain || is_unconfirmed {
             let mut case = self.with_part(Part::Official).case();
             case.rate = Some(5.0);
+            case.targets_of = None;
             case.nemesis.take_if(|_| is_rejected);
             let sparse_job = self.silent_job(case)?;
             let sparse = sparse_job.run_seed(seed)?;

@@ -23,7 +23,8 @@ use glomer_engine::internal::Workloads;
 use glomer_engine::workloads::{Broadcast, Topology, Workload};
 use glomer_test::internal::case::forms::positive;
 use glomer_test::internal::case::{Case, ClockKind, NodeProgram, option};
-use glomer_test::internal::judge::Ending;
+use glomer_test::internal::checks::finding::Finding;
+use glomer_test::internal::judge::{Ending, Trial};
 use glomer_test::internal::report::blocks::Blocks;
 use glomer_test::internal::stored::folder;
 use glomer_test::internal::stored::summary::ChallengeSeed;
@@ -168,11 +169,26 @@ pub(super) fn workload_of(name: &str) -> Option<&'static str> {
     Some(challenge.workload)
 }
 
-/// Returns the command that repeats a run of a challenge, with further options. Unlike a replay, it has the
-/// targets and the rules of the challenge.
+/// Returns the targets that a run misses. They are not for the variants of a schedule, which have other loads.
+pub(super) fn missed_targets(trial: &Trial) -> Vec<Finding> {
+    let name = trial.case.targets_of.as_deref();
+    match CHALLENGES
+        .iter()
+        .find(|challenge| name == Some(challenge.name))
+    {
+        Some(challenge) if !trial.case.rules.tries_neighbours => {
+            targets::misses(challenge.targets, trial)
+        }
+        _ => Vec::new(),
+    }
+}
+
+/// Returns the command that repeats a run of a challenge, with further options. No challenge changes messages.
 pub(super) fn command(run: &ChallengeSeed, case: &Case, kept: &[String]) -> Option<String> {
     // The name may come from the folder of a stranger.
-    workload_of(&run.name)?;
+    if workload_of(&run.name).is_none() || !case.what_if.is_empty() {
+        return None;
+    }
     let mut further = [kept, &option("seed", run.seed)].concat();
     further.extend(run.no_short_run.then(|| "--no-short-run".to_owned()));
     Some(command_line(&run.name, case, &further))
@@ -325,7 +341,9 @@ impl Challenge {
         if run.outcome.done && self.sequel == Some(Sequel::Partitions) {
             run = run.followed_by(series.with_part(Part::Partitions).run()?);
         }
-        series.with_part(Part::Extra).add_extra_runs(run)
+        run = series.with_part(Part::Extra).add_extra_runs(run)?;
+        series.store_caveat(&mut run)?;
+        Ok(run)
     }
 
     /// Returns how to try more runs, if one run says little.

@@ -1,9 +1,13 @@
 //! The result of a challenge, for the store, for `--json` and for a terminal.
 
+use std::path::PathBuf;
+
 use glomer_checkers_core::internal::capital;
 use glomer_checkers_core::verdict::Validity;
 use glomer_test::internal::judge::Ending;
+use glomer_test::internal::report::Report;
 use glomer_test::internal::report::blocks::Blocks;
+use glomer_test::internal::stored::summary::ChallengeSeed;
 use serde::{Deserialize, Serialize};
 
 use super::table::Challenge;
@@ -22,10 +26,18 @@ pub(super) struct ChallengeRun {
     pub(super) ending: Ending,
     /// Whether a node ended the last run before its first operation.
     pub(super) has_failed_start: bool,
+    /// The last run, if it is valid and stored.
+    pub(super) stored: Option<KeptRun>,
     /// The seed of the last run.
     pub(super) seed: u64,
     /// Whether the tracer saw a node start threads or processes in that run.
     pub(super) has_threads: bool,
+}
+
+pub(super) struct KeptRun {
+    pub(super) report: Box<Report>,
+    pub(super) dir: PathBuf,
+    pub(super) seed: ChallengeSeed,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]

@@ -13,20 +13,20 @@ use glomer_test::internal::case::{Case, ClockKind};
 use glomer_test::internal::explanation::without_backtraces;
 use glomer_test::internal::inquiry::{Inquiry, locked, repetition};
 use glomer_test::internal::judge::Ending;
-use glomer_test::internal::judge::Trial;
 use glomer_test::internal::report::Report;
 use glomer_test::internal::report::blocks::Blocks;
 use glomer_test::internal::report::summary::Summary;
 use glomer_test::internal::search::{Event, Investigation, Search, Threads};
+use glomer_test::internal::stored::save::Files;
 use glomer_test::internal::stored::summary::ChallengeSeed;
 
 use super::Args;
 use super::extra_runs::shortened;
-use super::outcome::{BROKEN, ChallengeResult, ChallengeRun};
+use super::outcome::{BROKEN, ChallengeResult, ChallengeRun, KeptRun};
 use super::quota::Quota;
 use super::seeds::{ends_split, next_split};
 use super::table::Challenge;
-use super::targets::{Target, misses};
+use super::targets::Target;
 use crate::command::options::Output;
 use crate::command::terminal::layout::{fitted, print};
 use crate::command::test::fit;
@@ -82,7 +82,6 @@ impl Series<'_> {
         let shows_logs = output.log_stderr || output.log_net_send || output.log_net_recv;
         let is_parallel = case.is_virtual() && (!shows_logs || output.jobs.is_some());
         let job = Job {
-            misses_target: &|trial| self.misses_target(trial),
             followed_seed: is_parallel.then_some(first),
             ..self.job(case)?
         };
@@ -114,9 +113,7 @@ impl Series<'_> {
         let quota = Mutex::new(Quota::new(args, &job));
         let mut search = Search {
             ends_with: &|trial| {
-                locked(&quota).is_used_up_by(trial)
-                    || trial.ending() != Ending::Valid
-                    || self.misses_target(trial)
+                locked(&quota).is_used_up_by(trial) || trial.ending() != Ending::Valid
             },
             // Of the runs that pass, only the last official one is stored.
             expects_page: &|index| {
@@ -173,13 +170,10 @@ impl Series<'_> {
 
         // The official run stays the latest one, unless a later run fails.
         if last.report.ending() == Ending::Valid && self.part != Part::Partitions {
-            let mut inquiry = last.report.inquiry;
-            if !inquiry.trial.logs.has_states {
-                inquiry = repetition::check(&search.lab, inquiry, true);
+            if !last.report.logs.has_states {
+                last.report =
+                    Report::new(repetition::check(&search.lab, last.report.inquiry, true));
             }
-            let missed = misses(self.targets(), &inquiry.trial);
-            inquiry.trial = inquiry.trial.with_findings(missed);
-            last.report = Report::new(inquiry);
             keeper.store(&mut last)?;
             keeper.saver.follow(&mut Event::Investigated(&mut last))?;
         }
@@ -187,9 +181,35 @@ impl Series<'_> {
         let output = &self.args.options.output;
         if output.results && !output.json {
             keeper.saver.job.progress.clear();
-            print(&last.report.results.map.shown(Edn::RESULTS_WIDTH))?;
+            print(last.report.results.map.shown(Edn::RESULTS_WIDTH))?;
         }
-        Ok(self.result(&last.report, verdict, &search.summary(), keeper.saver))
+        let (seed, dir) = (keeper.saver.job.challenge.get(), keeper.saver.dir.clone());
+        let mut run = self.result(&last.report, verdict, &search.summary(), keeper.saver);
+        run.stored = seed.filter(|_| run.outcome.done).map(|seed| KeptRun {
+            report: Box::new(last.report),
+            dir,
+            seed: seed.clone(),
+        });
+        Ok(run)
+    }
+
+    /// Gives the stored run of a challenge that is done the caveat of all its runs.
+    pub(super) fn store_caveat(&self, run: &mut ChallengeRun) -> io::Result<()> {
+        let Some(KeptRun {
+            mut report,
+            dir,
+            seed,
+        }) = run.stored.take()
+        else {
+            return Ok(());
+        };
+        if !run.outcome.done || report.results.caveat == run.outcome.caveat {
+            return Ok(());
+        }
+        report.set_caveat(run.outcome.caveat.clone());
+        let job = self.job(self.case())?;
+        job.challenge.get_or_init(|| seed);
+        job.write(&report, &dir, None, Files::Words)
     }
 
     pub(super) fn with_part(self, part: Part) -> Self {
@@ -223,6 +243,10 @@ impl Series<'_> {
         case.rules.requires_replication = self.targets().iter().any(|target| target.is_replication);
         match self.part {
             Part::Short => shortened(case),
+            Part::Official if !self.challenge.targets.is_empty() => Case {
+                targets_of: Some(self.challenge.name.to_owned()),
+                ..case
+            },
             Part::Official | Part::Extra => case,
             Part::Partitions => Case {
                 nemesis: Some(Partition.into()),
@@ -261,11 +285,6 @@ impl Series<'_> {
         } else {
             &[]
         }
-    }
-
-    pub(super) fn misses_target(&self, trial: &Trial) -> bool {
-        let mut targets = self.targets().iter();
-        targets.any(|target| !target.result(trial).met)
     }
 
     /// `verdict` is that of the last run without its targets.
@@ -322,6 +341,7 @@ impl Series<'_> {
             ending: last.ending(),
             has_failed_start: last.run.schedule.operations.is_empty()
                 && (last.run.problem.as_ref()).is_some_and(|problem| problem.node.is_some()),
+            stored: None,
             seed: last.seed,
             has_threads: !last.run.stderr.ids.is_empty(),
         }

@@ -7,9 +7,9 @@ use glomer_checkers_core::history::OpType;
 use glomer_checkers_core::internal::{capital, counted, set_full, shortened};
 use glomer_engine::internal::drivers::run::{Run, Timing};
 use glomer_engine::internal::engine::journal::{EventKind, involves_client};
-use glomer_test::internal::checks::FailedCheck;
 use glomer_test::internal::checks::finding::Finding;
 use glomer_test::internal::checks::unserved::unserved;
+use glomer_test::internal::checks::{Arrival, FailedCheck};
 use glomer_test::internal::explanation::index::{hops, kind_of};
 use glomer_test::internal::judge::Trial;
 use glomer_test::internal::report::results::messages_per_operation;
@@ -25,8 +25,8 @@ pub(super) struct Target {
     /// The name in a terminal.
     label: &'static str,
     figure: fn(&Trial) -> Option<f64>,
-    /// Returns the sentences that say what the figure of a run means.
-    explain: fn(&Trial, &TargetResult) -> String,
+    /// Says what the figure of a run means.
+    explain: fn(&Trial, &TargetResult) -> (String, Option<Arrival>),
     below: f64,
     unit: &'static str,
     /// Whether the judge checks it, so that a miss is shrunk and explained like any failure.
@@ -51,7 +51,7 @@ pub(super) const fn messages(below: f64) -> Target {
         what: "messages between nodes for an operation",
         label: "messages per operation",
         figure: scaled_messages,
-        explain: |trial, _| explain_messages(trial),
+        explain: |trial, _| (explain_messages(trial), None),
         below,
         unit: "",
         is_replication: false,
@@ -90,7 +90,8 @@ pub(super) const REPLICATION: Target = Target {
         (epilogue.has_probed && epilogue.stuck.is_empty()).then_some(epilogue.isolated as f64)
     },
     explain: |_, _| {
-        "A node must send each write to all other nodes, and these must apply it.".to_owned()
+        let text = "A node must send each write to all other nodes, and these must apply it.";
+        (text.to_owned(), None)
     },
     below: 1.0,
     unit: "",
@@ -152,7 +153,7 @@ fn by_type(run: &Run) -> String {
 }
 
 /// Describes the path of the value with the highest latency, if messages show it.
-fn slowest_value(trial: &Trial) -> Option<String> {
+fn slowest_value(trial: &Trial) -> Option<(String, Arrival)> {
     let value = trial
         .checked
         .workload
@@ -165,11 +166,14 @@ fn slowest_value(trial: &Trial) -> Option<String> {
     let later = later
         .iter()
         .map(|(node, time)| format!(" → {node} ({} ms)", (time - start) / 1_000_000));
-    Some(format!(
+    let text = format!(
         "The slowest value, {value}, took {} to its last node: {origin}{}.",
         counted(path.len() - 1, "hop"),
         String::from_iter(later)
-    ))
+    );
+    let (node, time) = path.last()?.clone();
+    let value = value.to_string();
+    Some((text, Arrival { value, node, time }))
 }
 
 fn failed_reads(trial: &Trial) -> usize {
@@ -186,9 +190,10 @@ fn latency(trial: &Trial, quantile: f64) -> Option<f64> {
     set_full::latency(&trial.checked.workload, quantile)
 }
 
-fn explain_latency(trial: &Trial, result: &TargetResult) -> String {
+fn explain_latency(trial: &Trial, result: &TargetResult) -> (String, Option<Arrival>) {
     let mut text = "The latency of a value is the time until every read has it.".to_owned();
-    text.extend(slowest_value(trial).map(|path| format!("\n{path}")));
+    let (path, slowest) = slowest_value(trial).unzip();
+    text.extend(path.map(|path| format!("\n{path}")));
     if let count @ 1.. = failed_reads(trial) {
         let reads = counted(count, "read");
         text += &format!("\n{reads} failed without a fault, and may hide late values.");
@@ -200,7 +205,7 @@ fn explain_latency(trial: &Trial, result: &TargetResult) -> String {
              Repeat the run on an idle machine, or use --clock virtual."
         );
     }
-    text
+    (text, slowest)
 }
 
 /// Returns the maximum lateness in ms, if the nodes might have met a latency target without lateness. A value may
@@ -251,12 +256,17 @@ pub(super) fn misses(targets: &[Target], trial: &Trial) -> Vec<Finding> {
             target.label,
             result.goal()
         );
-        for line in (target.explain)(trial, &result).lines() {
+        let (lines, slowest) = (target.explain)(trial, &result);
+        for line in lines.lines() {
             if said.insert(line.to_owned()) {
                 text += &format!("\n{line}");
             }
         }
-        misses.push(Finding::MissedTarget(FailedCheck { text, place: None }));
+        misses.push(Finding::MissedTarget(FailedCheck {
+            text,
+            place: None,
+            slowest,
+        }));
     }
     misses
 }

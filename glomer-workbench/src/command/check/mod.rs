@@ -277,7 +277,7 @@ fn print_answer(
         if let Some(note) = shown::shorten(&mut results) {
             print_error(&note);
         }
-        print(&results.shown(Edn::RESULTS_WIDTH))?;
+        print(results.shown(Edn::RESULTS_WIDTH))?;
     }
     print_warnings(&checked.warnings().map(cited).collect::<Vec<String>>());
     if !why.is_empty() {
@@ -290,8 +290,13 @@ fn print_answer(
     if !is_for_person {
         return Ok(());
     }
-    let caveat = checked.stats.warnings().first().map(String::as_str);
-    Paint::for_stdout().print_verdict(ending, caveat.or(recording.caveat()))
+    Paint::for_stdout().print_verdict(ending, caveat(recording, checked))
+}
+
+/// Returns what a valid verdict would hide.
+fn caveat<'a>(recording: &'a Recording, checked: &'a Verdicts) -> Option<&'a str> {
+    let of_checker = checked.stats.warnings().first().map(String::as_str);
+    of_checker.or(recording.caveat())
 }
 
 /// Returns the workload that fits the operations. Any workload fits a history without operations.

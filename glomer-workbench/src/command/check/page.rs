@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use glomer_checkers::history::Recording;
 use glomer_checkers_core::internal::{VerdictExt, capital};
 use glomer_checkers_core::objects::Object;
-use glomer_checkers_core::verdict::{Reason, Verdict};
+use glomer_checkers_core::verdict::{Reason, Validity, Verdict};
 use glomer_engine::faults::Faults;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::journal::Journal;
@@ -77,12 +77,15 @@ impl Page<'_> {
         checked: &Verdicts,
     ) -> io::Result<PathBuf> {
         let mut results = results(&recording, checked, self.warnings);
+        if checked.validity() == Validity::True {
+            results.caveat = super::caveat(&recording, checked).map(str::to_owned);
+        }
         let lines = self.mapping.iter().filter_map(|line| line.split_once(": "));
         let mut options = vec![(CHECKED.to_owned(), self.file.display().to_string())];
         options.extend(lines.map(|(name, text)| (name.to_owned(), text.to_owned())));
         let (history, note) = recording.into_timed_history();
         results.warnings.extend(note);
-        let results = results.with_closed_map();
+        results.close_map();
         let mut run = Run::recorded(history, Journal::default());
         upgrade::add_causes(&mut run, &Faults::none(), &Setting::new(1));
         let workload = Object::named(self.workload).map_or(self.workload, |object| object.name());

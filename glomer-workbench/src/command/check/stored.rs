@@ -13,7 +13,6 @@ use glomer_test::internal::checks::finding::Finding;
 use glomer_test::internal::checks::verdicts::Verdicts;
 use glomer_test::internal::judge::ending::{Ending, Reader};
 use glomer_test::internal::report::Report;
-use glomer_test::internal::report::summary::Summary;
 use glomer_test::internal::stored::folder;
 use glomer_test::internal::stored::save::HISTORIES;
 
@@ -76,7 +75,7 @@ pub(super) fn check(dir: &Path, report: &Report, args: &Args) -> io::Result<Exit
         if let Some(note) = shown::shorten(&mut map) {
             print_error(&note);
         }
-        print(&map.shown(Edn::RESULTS_WIDTH))?;
+        print(map.shown(Edn::RESULTS_WIDTH))?;
     }
     let why = report.why();
     for text in results.warnings.iter().chain([&why]) {
@@ -84,11 +83,10 @@ pub(super) fn check(dir: &Path, report: &Report, args: &Args) -> io::Result<Exit
             print_error(text);
         }
     }
-    let summary = Summary::from_run(report);
     if is_for_person {
-        Paint::for_stdout().print_closing(&summary)?;
-    } else if let (Ending::Valid, Some(caveat)) = (summary.ending(), summary.caveat()) {
-        print_error(&Ending::Valid.closing(Some(&caveat), Reader::Script));
+        Paint::for_stdout().print_closing(report)?;
+    } else if let Some(caveat) = &results.caveat {
+        print_error(&Ending::Valid.closing(Some(caveat), Reader::Script));
     }
     if let Some(into) = &args.report {
         print_error(&format!(

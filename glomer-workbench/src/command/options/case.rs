@@ -6,6 +6,7 @@ use std::time::Duration;
 use clap::ArgAction;
 use glomer_checkers_core::checker::{Availability, ConsistencyModel};
 use glomer_checkers_core::input::read_within;
+use glomer_engine::faults::schedule::Schedule;
 use glomer_engine::faults::{Faults, LinkKind, MessageChange};
 use glomer_engine::internal::limits::{MAX_FILE_BYTES, MAX_NODES};
 use glomer_engine::workloads::Topology;
@@ -431,7 +432,10 @@ impl CaseOptions {
             tolerate_panics: self.tolerate_panics,
             consistency_models: self.consistency_models.clone(),
             availability: self.availability,
-            what_if: self.what_if.clone(),
+            // A later change to a message replaces an earlier one.
+            what_if: (self.what_if.iter())
+                .fold(Schedule::default(), Schedule::with_message)
+                .message_changes,
             ..self.time.to_case()
         })
     }

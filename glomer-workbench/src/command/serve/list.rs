@@ -6,6 +6,7 @@ use std::time::SystemTime;
 use std::{fs, io, iter};
 
 use glomer_checkers_core::internal::counted;
+use glomer_test::internal::judge::ending::{Ending, Reader};
 use glomer_test::internal::stored::folder::SMALLEST;
 use glomer_test::internal::stored::summary::RunSummary;
 use jiff::Zoned;
@@ -247,6 +248,8 @@ fn group_failures<'a>(runs: impl Iterator<Item = &'a ListedRun>) -> Vec<Vec<&'a 
             options,
             faults,
             clock,
+            search,
+            challenge,
             ..
         } = &run.summary;
         let Some(failure) = failure else {
@@ -257,10 +260,9 @@ fn group_failures<'a>(runs: impl Iterator<Item = &'a ListedRun>) -> Vec<Vec<&'a 
             &run.workload,
             run.verdict(),
             failure,
-            nodes,
-            options,
-            faults,
-            clock,
+            // The seeds of a search draw some of the options.
+            search.as_ref().ok_or((nodes, options, faults, clock)),
+            challenge.as_ref().map(|challenge| &challenge.name),
             run.program(),
             // Each test has an entry of its own.
             run.summary.test_command.as_ref().map(|_| &run.name),
@@ -290,14 +292,17 @@ fn card(runs: &[&ListedRun]) -> Markup {
         seed,
         seconds,
         warnings,
+        challenge,
         ..
     } = &run.summary;
+    let caveat = run.summary.caveat();
     html! {
-        li class=(run.verdict()) {
-            a.run href=(run.address("index.html")) { span.badge { (run.verdict()) } (run.workload) }
+        li class=(run.verdict()) data-caveat[caveat.is_some()] {
+            a.run href=(run.address("index.html")) { span.badge { (run.verdict()) } (run.workload) @if let Some(challenge) = challenge { ", challenge " (challenge.name) } }
             time { (moment(&run.name)) }
             input.choose type="checkbox" form="compare" name="run" value=(run.path) title="Compare this run" aria-label="Compare this run";
             @if let Some(reason) = reason { p.reason { (reason) } }
+            @if caveat.is_some() { p.reason { (Ending::Valid.closing(caveat, Reader::Person)) } }
             @for warning in warnings.iter().take(WARNINGS) { p.warning { "Warning: " (warning) } }
             @if warnings.len() > WARNINGS { p.warning { (counted(warnings.len() - WARNINGS, "more warning")) } }
             @if run.has_smallest {

@@ -263,10 +263,12 @@ impl Site<'_> {
             .map(|(_, path)| path.into_owned())
             .collect();
         let [left, right] = &chosen[..] else {
-            return Err(io::Error::other(format!(
-                "choose two runs to compare, not {}; go back to the list",
-                chosen.len()
-            )));
+            let main = html! {
+                p { "Select two runs to compare, not " (chosen.len()) ". " a href="/" { "Back to the list" } }
+            };
+            let mut response = html_page(responses::document("Compare two runs", &main));
+            *response.status_mut() = StatusCode::BAD_REQUEST;
+            return Ok(response);
         };
         let side = |path: &str| {
             let dir = self.in_store(path)?;

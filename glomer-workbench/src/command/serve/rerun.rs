@@ -7,8 +7,10 @@ use std::sync::{Arc, Mutex, PoisonError};
 use glomer_engine::faults::MessageChange;
 use glomer_engine::internal::Workloads;
 use glomer_test::internal::case::Case;
+use glomer_test::internal::case::rules::{Role, Rules};
 use glomer_test::internal::report::summary::Summary;
 use glomer_test::internal::stored::folder::SCHEDULE;
+use glomer_test::internal::stored::summary::RunSummary;
 use maud::html;
 
 use super::responses::document;
@@ -78,12 +80,30 @@ pub(super) fn run(
     let schedule = Arc::new(settings::schedule(dir)?);
     let seed = schedule.seed;
     let (workload, recorded) = settings::workload_and_case(dir, &schedule, workloads)?;
+    let stored = RunSummary::read(dir);
+    let seen = stored.findings.unwrap_or_default();
     let mut case = Case {
         schedule: Some(Arc::clone(&schedule)),
+        // The schedule has the earlier changes.
+        what_if: vec![change],
+        rules: Rules {
+            role: Role::Alone,
+            tries_neighbours: false,
+            is_shrunk: schedule.is_shrunk,
+            ..seen.rules
+        },
+        targets_of: Case::recorded_in(&schedule)
+            .map_err(io::Error::other)?
+            .targets_of,
         ..recorded
     };
-    case.what_if.push(change);
-    case.rules.is_shrunk = schedule.is_shrunk;
+    // Earlier schedules do not name their challenge.
+    if !seen.missed_targets.is_empty() && case.targets_of.is_none() {
+        case.targets_of = stored
+            .challenge
+            .as_ref()
+            .map(|challenge| challenge.name.clone());
+    }
     let programs = consent::programs(&case);
     // As JSON, since a form changes line breaks.
     let agreed = serde_json::to_string(&programs)?;
@@ -111,11 +131,15 @@ pub(super) fn run(
         is_stored: true,
         ..Job::new(workload, case, NodeKind::Processes(&launch), output)
     };
+    if let Some(challenge) = stored.challenge {
+        job.challenge.get_or_init(|| challenge);
+    }
     let mut saver = Saver::new(&job);
-    job.search(Summary::default(), true)
-        .run(0..1, &|_| job.input(seed), &mut |mut event| {
-            saver.follow(&mut event)
-        })?;
+    let mut search = job.search(Summary::default(), true);
+    search.expects_page = &|_| true;
+    search.run(0..1, &|_| job.input(seed), &mut |mut event| {
+        saver.follow(&mut event)
+    })?;
     Ok(Rerun::Stored(saver.dir))
 }
 

@@ -169,6 +169,9 @@ fn load_folder(folder: Folder<'_>, workload: Option<&str>) -> io::Result<StoredR
     inquiry.remedy =
         (summary.remedy.as_ref()).and_then(|text| SavingChange::named(run, plan, text));
     let mut report = Report::new(inquiry);
+    if summary.challenge.is_some() && summary.verdict == Some(report.validity().to_string()) {
+        report.results.caveat = summary.caveat().map(str::to_owned);
+    }
     report.results = stored.complete(report.results);
 
     let shared = report.case.shareable();

@@ -9,12 +9,12 @@ use std::os::unix::fs::{DirBuilderExt, MetadataExt};
 use std::path::{Path, PathBuf};
 use std::{env, io};
 
-use glomer_test::internal::stored::folder::NODE_LOGS;
 use glomer_test::internal::stored::summary::RunSummary;
 use glomer_test::internal::stored::{events, save};
 use tempfile::TempDir;
 
 use super::home;
+use crate::report::PARTS;
 
 /// Minimum size of the data of a run whose page is kept, in bytes.
 const LARGE: u64 = 2 << 20;
@@ -76,7 +76,7 @@ fn cache_dir(dir: &Path) -> Option<PathBuf> {
 /// If a folder cannot be read.
 pub(in crate::command) fn page_files(dir: &Path) -> io::Result<Vec<PathBuf>> {
     let mut files = Vec::new();
-    for folder in ["", "messages", NODE_LOGS].map(Path::new) {
+    for folder in ["", PARTS].map(Path::new) {
         let entries = match fs::read_dir(dir.join(folder)) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
             entries => entries?,

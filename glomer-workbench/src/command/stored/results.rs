@@ -70,9 +70,8 @@ impl StoredResults {
         results.warnings = [self.warnings, new].concat();
 
         if self.verdict.is_none() {
-            return results.with_closed_map();
-        }
-        if !results.warnings.is_empty() {
+            results.close_map();
+        } else if !results.warnings.is_empty() {
             results
                 .map
                 .insert(WARNINGS, results.warnings.clone().into());

@@ -11,7 +11,6 @@ use glomer_runtime::driver::is_service;
 use glomer_test::internal::judge::ending::{Ending, Reader};
 use glomer_test::internal::report::Report;
 use glomer_test::internal::report::blocks::{Block, Blocks};
-use glomer_test::internal::report::summary::Summary;
 
 use super::layout::{print, print_styled};
 
@@ -55,9 +54,9 @@ impl Paint {
         })
     }
 
-    /// Prints the last line of a run or a search, in the color of its verdict.
-    pub(crate) fn print_closing(self, summary: &Summary) -> io::Result<()> {
-        self.print_verdict(summary.ending(), summary.caveat().as_deref())
+    /// Prints the last line of a run, in the color of its verdict.
+    pub(crate) fn print_closing(self, report: &Report) -> io::Result<()> {
+        self.print_verdict(report.ending(), report.results.caveat.as_deref())
     }
 
     /// Prints the last line for an ending. `caveat` is what a valid verdict would hide.

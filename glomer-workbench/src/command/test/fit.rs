@@ -10,6 +10,7 @@ use glomer_engine::internal::AnyWorkload;
 use glomer_engine::internal::limits::MAX_CLIENTS;
 use glomer_test::internal::case::{Case, Concurrency};
 
+use crate::command::challenge;
 use crate::drivers;
 
 /// Bytes that a value takes in the two files of a history.
@@ -56,6 +57,13 @@ pub(in crate::command) fn checked_plan(
         _ if case.is_virtual() => drivers::fits(&plan, Needs::VirtualTime)?,
         Some(option) => return Err(needs_virtual_time(option)),
         None => drivers::fits(&plan, Needs::Nothing)?,
+    }
+    if let Some(name) = &case.targets_of
+        && challenge::workload_of(name) != Some(workload.name())
+    {
+        return Err(io::Error::other(format!(
+            "the setting \"targets-of\" of the schedule: {name:?} is not a challenge of {workload}; remove the setting"
+        )));
     }
     let mut changed = Schedule::default();
     changed.nodes.clone_from(&plan.setting.nodes);

@@ -10,12 +10,12 @@ use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::{AnyWorkload, Workloads};
 use glomer_test::internal::case::Case;
 use glomer_test::internal::inquiry::{Detail, Inquiry, Lab, locked};
-use glomer_test::internal::judge::Trial;
 use glomer_test::internal::report::summary::Summary;
 use glomer_test::internal::search::{Search, Threads};
 use glomer_test::internal::stored::folder::NODE_LOGS;
 use glomer_test::internal::stored::summary::ChallengeSeed;
 
+use crate::command::challenge;
 use crate::command::options::Output;
 use crate::command::stored::scratch::Scratch;
 use crate::command::terminal::speed::note_if_unoptimised;
@@ -39,8 +39,6 @@ pub(crate) struct Job<'a> {
     pub(crate) kept_options: Vec<String>,
     /// The challenge of the run that the command stores. A challenge stores only one.
     pub(crate) challenge: OnceLock<ChallengeSeed>,
-    /// Returns whether a run misses a target of that challenge.
-    pub(crate) misses_target: &'a (dyn Fn(&Trial) -> bool + Sync),
     /// The file of the case's schedule.
     pub(crate) schedule_file: Option<PathBuf>,
     /// Whether the case comes from a stored run, so that the user may not know its programs.
@@ -105,7 +103,6 @@ impl<'a> Job<'a> {
             followed_seed: None,
             kept_options: Vec::new(),
             challenge: OnceLock::new(),
-            misses_target: &|_| false,
             schedule_file: None,
             is_stored: false,
             other_workloads: None,
@@ -118,7 +115,7 @@ impl<'a> Job<'a> {
     pub(crate) fn lab(&self) -> Lab<'_> {
         let shrinks = !self.output.no_shrink && !self.case.rules.is_shrunk;
         Lab {
-            misses_target: self.misses_target,
+            missed_targets: challenge::missed_targets,
             changes_messages: !self.case.what_if.is_empty(),
             given: self.schedule_file.is_none().then(|| Case {
                 schedule: None,

@@ -15,7 +15,7 @@ use glomer_test::internal::report::blocks::Blocks;
 use glomer_test::internal::search::Event;
 use glomer_test::internal::stored::folder::{self, NODE_LOGS, SCHEDULE, SMALLEST};
 use glomer_test::internal::stored::logs::{LOG, TIMES};
-use glomer_test::internal::stored::save;
+use glomer_test::internal::stored::save::{self, Files};
 use glomer_test::internal::stored::summary::RunSummary;
 use jiff::Zoned;
 
@@ -64,7 +64,7 @@ impl<'a> Saver<'a> {
                 (self.dir, self.difference) = stored.inspect_err(|_| self.stop(&run.report))?;
             }
             Event::Explained(report) => job
-                .write(report, &self.dir, None)
+                .write(report, &self.dir, None, Files::Words)
                 .inspect_err(|_| self.stop(report))?,
             Event::Investigated(run) => {
                 let stored = job.store_smallest(run.smallest.as_mut(), &self.dir);
@@ -114,16 +114,17 @@ impl Job<'_> {
         };
         self.adopt_logs(report, &dir)?;
         let original = report.inquiry.trial.original.take();
+        let original = original.map(|original| self.lab().with_targets(*original));
         let warning = original
             .as_ref()
             .and_then(|original| self.changed_verdict(original));
-        self.write(report, &dir, warning.clone())?;
+        self.write(report, &dir, warning.clone(), Files::All)?;
         let Some(original) = original else {
             return Ok((dir, None));
         };
 
         self.store_within(
-            &mut Report::new(Inquiry::new(*original)),
+            &mut Report::new(Inquiry::new(original)),
             dir.join(compare::ORIGINAL),
         )?;
         let difference = compare::write(&dir, &self.case.what_if, warning.as_deref())?;
@@ -135,7 +136,7 @@ impl Job<'_> {
     fn store_within(&self, report: &mut Report, dir: PathBuf) -> io::Result<()> {
         let dir = RunDir::within(dir)?;
         self.adopt_logs(report, dir.path())?;
-        self.write(report, dir.path(), None)
+        self.write(report, dir.path(), None, Files::All)
     }
 
     /// Returns a warning if the original run has another verdict than the one beside its schedule.
@@ -210,21 +211,27 @@ impl Job<'_> {
         challenge::command(self.challenge.get()?, case, &self.kept_options)
     }
 
-    fn write(
+    pub(crate) fn write(
         &self,
         report: &Report,
         dir: &Path,
         comparison_warning: Option<String>,
+        files: Files,
     ) -> io::Result<()> {
-        let shared = report.case.shareable();
+        let mut shared = report.case.shareable();
+        // Only the schedule has the rules of a challenge.
+        if self.challenge.get().is_some() {
+            shared.schedule.get_or_insert_default();
+        }
         let summary = RunSummary {
             comparison_warning,
             challenge: self.challenge.get().cloned(),
+            search: self.jobs.map(|_| self.case.options()),
             ..RunSummary::from_run(report, report.case.listed(&report.plan))
         };
         let replay = command(report, &shared, dir, &self.kept_options);
         let challenge = self.challenge_command(&shared);
-        save::report(dir, report, &summary, &replay, challenge.as_deref())?;
+        save::report(dir, report, &summary, &replay, challenge.as_deref(), files)?;
         page_cache::keep(dir);
         Ok(())
     }

@@ -76,7 +76,7 @@ pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Re
         job.progress.print_always(&fitted(both));
     }
     if !job.output.json {
-        Paint::for_stdout().print_closing(&summary)?;
+        Paint::for_stdout().print_verdict(summary.ending(), summary.caveat().as_deref())?;
     }
     Ok(summary.ending())
 }

@@ -99,7 +99,7 @@ impl Series<'_> {
         // A failure closes after shrinking, since the smallest run has the better explanation.
         self.saver.is_explained = !output.json && run.report.ending() == Ending::Valid;
         if self.saver.is_explained {
-            Paint::for_stdout().print_closing(&Summary::from_run(&run.report))?;
+            Paint::for_stdout().print_closing(&run.report)?;
         }
         Ok(())
     }
@@ -123,7 +123,7 @@ impl Series<'_> {
             } else {
                 paint.print_why(failure.clone())?;
             }
-            return paint.print_closing(&Summary::from_run(report));
+            return paint.print_closing(report);
         }
 
         let repeat = if self.prints_command {

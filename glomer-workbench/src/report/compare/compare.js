@@ -3,7 +3,7 @@ const folders = [...document.querySelectorAll("[data-folder]")].map(({ dataset }
 const root = document.querySelector(".compare");
 root.hidden = false;
 const player = new Player(root, ["left-", "right-"].map((prefix, i) => readRun(prefix, folders[i])));
-player.addEventListener("rest", () => window.history.replaceState(null, "", `#${player.place}`));
+player.addEventListener("rest", () => player.remember());
 onKeys((pressed) => player.actionOf(pressed));
-onAddress(() => player.recall(location.hash));
+onAddress(() => player.recall());
 player.open();

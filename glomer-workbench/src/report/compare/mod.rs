@@ -45,16 +45,8 @@ pub struct ComparedRun<'a> {
 struct About {
     workload: String,
     verdict: String,
-    #[serde(default)]
     reason: Option<String>,
-    /// The sentences of the explanation, on the pages of earlier versions.
-    #[serde(default)]
-    chapters: Vec<Chapter>,
-}
-
-#[derive(Deserialize)]
-struct Chapter {
-    text: String,
+    warnings: Vec<String>,
 }
 
 /// Writes the page that compares the run in `dir`, which has changed messages, with the original
@@ -108,7 +100,7 @@ pub(crate) fn question(changes: &[MessageChange]) -> String {
 /// Returns the page that shows these runs under a title.
 ///
 /// # Errors
-/// If the page of a run cannot be read, or an earlier version of Glomer wrote it without the data.
+/// If the page of a run cannot be read.
 pub fn page(title: &str, runs: [ComparedRun<'_>; 2]) -> io::Result<String> {
     page_of(title, &runs, None).map(|(page, _)| page)
 }
@@ -120,8 +112,7 @@ fn data_of(run: &ComparedRun<'_>) -> io::Result<[String; 3]> {
     let found = DATA.map(|name| data(&html, name).map(str::to_owned));
     let [Some(head), Some(part), Some(scene)] = found else {
         return Err(io::Error::other(format!(
-            "{}: an earlier version of Glomer wrote this run, without the data for a comparison. \
-             Repeat the run with its command",
+            "{}: the page lacks its data",
             run.name
         )));
     };
@@ -197,11 +188,11 @@ fn page_of(
 }
 
 fn heading(run: &ComparedRun<'_>, about: &About) -> Markup {
-    let former = about.chapters.first().map(|chapter| &chapter.text);
     html! {
         div class=(about.verdict) data-folder=(run.address) {
             h2 { a href={ (run.address) "index.html" } { (run.name) } " " span.badge { (about.verdict) } }
-            p.reason { @if let Some(reason) = about.reason.as_ref().or(former) { (reason) } }
+            p.reason { @if let Some(reason) = &about.reason { (reason) } }
+            @for warning in &about.warnings { p.warning { "Warning: " (warning) } }
         }
     }
 }

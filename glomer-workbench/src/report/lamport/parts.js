@@ -7,7 +7,7 @@ class Parts {
   static MAX_KEPT = 30;
   // While one part is read, so many after it are loaded.
   static AHEAD = 16;
-  // The newest version of the files that this page reads; files without one are of version 1.
+  // The version of the files that this page reads.
   static VERSION = 3;
   // What files of parts brought, by their addresses.
   static arrived = new Map();
@@ -23,7 +23,7 @@ class Parts {
   #ofNodes;
 
   // `starts` are the first steps of the parts, `times` their times, and `missing` the numbers of the
-  // parts that a large run leaves out; earlier versions have neither. `steps` is the number of all
+  // parts that a large run leaves out. `steps` is the number of all
   // steps, `first` is the first part, and `folder` leads to the run.
   constructor({ starts, steps, times, missing = [], timers = [], descriptions, crashes = [], failure }, first, folder) {
     const atNode = (sent, node, sentAt, fate, body) => ({ id: null, src: node, dest: node, sent, sentAt, ended: null, endedAt: null, fate, body });
@@ -117,19 +117,16 @@ class Parts {
         if (!this.#missing.has(ahead)) this.#text(ahead).catch(() => {});
       }
       const [, bodies] = await this.#text(number);
-      if (typeof bodies !== "string" || bodies.includes(word)) yield [start, await this.#get(number)];
+      if (bodies.includes(word)) yield [start, await this.#get(number)];
     }
   }
 
   // The first step at or after a time that the page has. Steps are in the order of time.
   async from(time) {
-    let [low, high] = [0, this.#steps];
-    if (this.#times) {
-      const number = this.#times.findLastIndex((start) => start < time);
-      if (number < 0) return 0;
-      [low, high] = [this.#starts[number], this.#past(number)];
-      if (this.#missing.has(number)) return this.nearest(high);
-    }
+    const number = this.#times.findLastIndex((start) => start < time);
+    if (number < 0) return 0;
+    let [low, high] = [this.#starts[number], this.#past(number)];
+    if (this.#missing.has(number)) return this.nearest(high);
     while (low < high) {
       const middle = (low + high) >> 1;
       if ((await this.time(middle)) < time) low = middle + 1;
@@ -183,15 +180,13 @@ class Parts {
   #bySteps(number, content) {
     const first = this.#starts[number];
     const steps = Array.from({ length: this.#past(number) - first }, () => []);
-    // Version 1 has arrows with their bodies.
-    const isText = typeof content[0] === "string";
-    const arrows = isText ? JSON.parse(content[0]) : content;
-    const bodies = isText ? content[1].split("\n") : [];
+    const arrows = JSON.parse(content[0]);
+    const bodies = content[1].split("\n");
     for (const [index, [id, [src, dest], [sent, sentAt], end, fate, text, number]] of arrows.entries()) {
       const [ended, endedAt] = end ?? [null, null];
-      if (text) bodies[index] = isText ? resembling(bodies, text, bodies[index]) : text;
+      if (text) bodies[index] = resembling(bodies, text, bodies[index]);
       const body = bodies[index];
-      const arrow = { id, src, dest, sent, sentAt, ended, endedAt, fate: FORMER_FATES[fate] ?? fate, body, number };
+      const arrow = { id, src, dest, sent, sentAt, ended, endedAt, fate, body, number };
       steps[sent - first]?.push(arrow);
       if (ended !== null) steps[ended - first]?.push(arrow);
     }
@@ -214,7 +209,7 @@ function resembling(bodies, [index, ...common], text) {
 }
 
 // What the files of the parts call.
-globalThis.part = (number, content, version = 1) => Parts.arrived.set(document.currentScript.src, { content, version });
+globalThis.part = (number, content, version) => Parts.arrived.set(document.currentScript.src, { content, version });
 
 // A run, as all pictures of its messages have it: that of this page, or one whose data have other
 // names and whose files are in a folder. `cited` has the messages of the explanation, with their steps.
@@ -222,7 +217,7 @@ function readRun(prefix = "", folder = "") {
   const read = (id) => JSON.parse(document.getElementById(prefix + id)?.textContent ?? null);
   const { marked, ...head } = read("messages-head");
   const parts = new Parts(head, read("messages-part"), folder);
-  return { ...head, folder, scene: read("scene"), kinds: kindsOf(head), cited: new Map(marked), parts };
+  return { ...head, folder, scene: read("scene"), cited: new Map(marked), parts };
 }
 
 // The kinds of ends that a message can have, with words for the reader.
@@ -233,15 +228,6 @@ const FATES = {
   down: "lost, since the receiver was down",
   "not received": "never received",
   "in flight": "still in flight at the end",
-};
-
-// Data of earlier versions have these words instead of the kind.
-const FORMER_FATES = {
-  "dropped by a partition": "partition",
-  "lost, since the receiver was down": "down",
-  "never received": "not received",
-  "in flight when the journal ends,": "in flight",
-  "under way when the journal ends,": "in flight",
 };
 
 // Whether a message did not arrive.
@@ -257,13 +243,6 @@ function isMessage({ fate }) {
 
 function isTimer({ fate }) {
   return fate === "timer";
-}
-
-// The kind of each participant of a run: client, node or service. Data of earlier versions have only
-// the names.
-function kindsOf({ names, kinds }) {
-  const services = ["lin-kv", "lin-tso", "lww-kv", "seq-kv"];
-  return kinds ?? names.map((name) => (/^c(\d+$|:)/.test(name) ? "client" : services.includes(name) ? "service" : "node"));
 }
 
 // The fields of a JSON object as text, a name and a value each, up to where it was truncated. Numbers

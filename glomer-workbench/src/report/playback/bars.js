@@ -48,6 +48,8 @@ class Bars {
     const isLimited = operations.hasKeys && this.#root.querySelector(".only-key input").checked;
     operations.key = isLimited ? operation?.key ?? operations.key ?? operations.at(time).key : null;
     this.#root.querySelector(".only-key span").textContent = isLimited ? `Only key ${operations.key}` : "Only one key";
+    const lack = `The page lacks most operations after ${moment(operations.wholeUntil)}. All are in history.edn.`;
+    this.#root.querySelector(".lack").textContent = time >= operations.wholeUntil && operations.wholeUntil < this.#player.end ? lack : "";
     const { shown } = operations;
     const position = operation ? shown.indexOf(operation) : Math.max(shown.findLastIndex(({ start }) => start <= time), 0);
     const near = shown.slice(Math.max(position - 5, 0), position + 6);

@@ -91,6 +91,8 @@ class Inspector {
     if (box.hidden) return box.lastChild.replaceChildren();
     const link = [names[arrow.src], names[arrow.dest], arrow.number].join(":");
     const changes = [isLost(arrow) ? [`deliver:${link}`, "arrived"] : [`drop:${link}`, "been lost"], [`delay:${link}:1`, "been 1 s late"]];
+    // No change lets a message reach a dead node.
+    if (arrow.fate === "down") changes.shift();
     box.lastChild.replaceChildren(...changes.flatMap(([change, said]) => [element("p", `What if it had ${said}?`), whatIf(change, scene.replay, folder)]));
   }
 

@@ -4,6 +4,7 @@ use std::path::Path;
 use std::{fs, io};
 
 use glomer_checkers_core::internal::LineLimit;
+use glomer_runtime::internal::LogLine;
 use glomer_test::internal::stored::logs::TIMES;
 use serde::Serialize;
 
@@ -37,17 +38,12 @@ pub(super) fn timed<'a>(
     let mut timed = Vec::new();
     for (node, path) in logs {
         let path = dir.join(path);
-        let times = path.with_extension(TIMES);
-        if !times.exists() {
+        if !path.with_extension(TIMES).exists() {
             continue;
         }
-        let is_large = fs::metadata(&path)?.len() > MAX_BYTES;
-        let mut lines = if is_large {
-            Vec::new()
-        } else {
-            let times = io::read_to_string(LineLimit::new(fs::File::open(&times)?))?;
-            lines(&fs::read(&path)?, &times)
-        };
+        let all = read(&path)?;
+        let is_large = all.is_none();
+        let mut lines = all.unwrap_or_default();
         let count = lines.len();
         let middle = decisive.map(|time| lines.partition_point(|(at, _)| *at <= time));
         let mut kept = (0..count).map(|index| {
@@ -63,6 +59,34 @@ pub(super) fn timed<'a>(
         });
     }
     Ok(timed)
+}
+
+/// Returns the time of the first error in the log of a node, if it is known.
+pub(super) fn first_error(
+    dir: &Path,
+    logs: &[(String, String)],
+    node: &str,
+) -> io::Result<Option<i64>> {
+    let path = logs
+        .iter()
+        .find(|(name, _)| name == node)
+        .map(|(_, path)| dir.join(path));
+    let Some(path) = path.filter(|path| path.with_extension(TIMES).exists()) else {
+        return Ok(None);
+    };
+    let mut lines = read(&path)?.into_iter().flatten();
+    Ok(lines
+        .find_map(|(time, line)| matches!(LogLine::read(&line), LogLine::Error(_)).then_some(time)))
+}
+
+/// Returns the lines of a log with their times, unless it is too large.
+fn read(path: &Path) -> io::Result<Option<Vec<(i64, String)>>> {
+    if fs::metadata(path)?.len() > MAX_BYTES {
+        return Ok(None);
+    }
+    let times = fs::File::open(path.with_extension(TIMES))?;
+    let times = io::read_to_string(LineLimit::new(times))?;
+    Ok(Some(lines(&fs::read(path)?, &times)))
 }
 
 fn lines(log: &[u8], times: &str) -> Vec<(i64, String)> {

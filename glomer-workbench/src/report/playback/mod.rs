@@ -59,6 +59,7 @@ pub(super) fn controls(marked: &str) -> Markup {
                 (Swatch::Box, "nemesis", "fault"),
                 (Swatch::Dot, "cited", marked),
             ]))
+            p.notice role="status" {}
             div.timeline tabindex="0" role="slider" aria-label="Timeline" { svg xmlns=(SVG) {} }
         }
     }
@@ -145,6 +146,7 @@ pub(super) fn bars() -> Markup {
                 (Swatch::Outline, "conflict", "conflict"),
                 (Swatch::Outline, "cited", "in Why"),
             ]))
+            span.lack {}
             label.only-key hidden { input type="checkbox" checked; span {} }
         }
     }

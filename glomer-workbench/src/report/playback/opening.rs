@@ -1,11 +1,15 @@
 //! Finds the moment that decided a run, and the time around it. The page opens there.
 
 use std::collections::BTreeSet;
+use std::io;
+use std::path::Path;
 
 use glomer_checkers_core::internal::{Phrase, ReasonExt, Subject};
 use glomer_checkers_core::verdict::Reason;
 use glomer_test::internal::stored::page_input::ReportInput;
+use serde::Serialize;
 
+use super::logs;
 use crate::report::lamport::Diagram;
 use crate::report::operations::Pair;
 
@@ -20,13 +24,52 @@ pub(in crate::report) struct Opening<'a> {
     /// The operations that contradict one another, if they explain more than a message does. The page
     /// opens at the first one.
     pub(in crate::report) conflict: &'a [usize],
+    /// The decisive turn, if no event is known for it.
+    pub(super) turn: Option<NodeAt<'a>>,
+    /// The first tab, unless the moment is what matters.
+    pub(in crate::report) tab: Option<&'static str>,
+}
+
+/// A node at a time in ns.
+#[derive(Clone, Copy, Serialize)]
+pub(super) struct NodeAt<'a> {
+    node: &'a str,
+    time: i64,
 }
 
 impl<'a> Opening<'a> {
-    pub(in crate::report) fn new(run: &ReportInput<'a>, diagram: &Diagram) -> Opening<'a> {
+    /// `dir` has the logs.
+    pub(in crate::report) fn new(
+        dir: &Path,
+        run: &ReportInput<'a>,
+        diagram: &Diagram,
+    ) -> io::Result<Opening<'a>> {
+        let in_turn_or = |turn: Option<NodeAt<'a>>, tab| Opening {
+            turn,
+            tab: turn.is_none().then_some(tab),
+            ..Opening::default()
+        };
+        if let Some(target) = run.missed_target {
+            let slowest = target.slowest.as_ref();
+            let turn = slowest.map(|last| NodeAt {
+                node: &last.node,
+                time: last.time,
+            });
+            return Ok(in_turn_or(turn, "overview"));
+        }
+        if let Some(node) = run.erring
+            && diagram.failure.is_none()
+        {
+            let time = logs::first_error(dir, &run.logs()?, node)?;
+            return Ok(in_turn_or(time.map(|time| NodeAt { node, time }), "logs"));
+        }
+        Ok(Opening::of_reason(run, diagram))
+    }
+
+    fn of_reason(run: &ReportInput<'a>, diagram: &Diagram) -> Opening<'a> {
         let at = |event: Option<(usize, i64)>| Opening {
             event,
-            conflict: &[],
+            ..Opening::default()
         };
         if diagram.failure.is_some() {
             return at(diagram.failure);
@@ -50,10 +93,13 @@ impl<'a> Opening<'a> {
             _ if loss.is_some() => at(loss),
             _ if race.is_some() => at(race),
             _ if on_value.is_some() => at(on_value),
+            // Of the last messages to a node that ended, the last one matters.
+            [] if run.problem.is_some() => at(lines.iter().filter_map(event_of).max().or(last)),
             [] => at(lines.iter().find_map(event_of).or(last)),
             conflict => Opening {
-                event: None,
                 conflict,
+                tab: Some("operations"),
+                ..Opening::default()
             },
         }
     }
@@ -61,7 +107,10 @@ impl<'a> Opening<'a> {
     /// Returns the time of this moment, unless it is the start of the run.
     pub(super) fn time(&self, operations: &[Pair<'_>]) -> Option<i64> {
         let Some(index) = self.conflict.first() else {
-            return self.event.map(|(_, time)| time);
+            return self
+                .event
+                .map(|(_, time)| time)
+                .or(self.turn.map(|turn| turn.time));
         };
         let pair = operations
             .iter()

@@ -6,11 +6,29 @@ class Operations {
   all;
   // Whether each operation has a key, as in lin-kv.
   hasKeys;
+  // The time up to which none is missing.
+  wholeUntil;
 
-  constructor(operations) {
-    this.all = operations.map(([index, client, f, value, start, end, outcome, result, isCited, completion, error, key = null, text = f]) =>
-      ({ index, client, f, value, start, end, outcome, result, isCited, completion, error, key, text }));
+  constructor({ operations, whole_until }) {
+    this.#set(operations, [], whole_until);
     this.hasKeys = this.all.length > 0 && this.all.every(({ key }) => key !== null);
+  }
+
+  #set(operations, known, wholeUntil = Infinity) {
+    const added = operations.map(([index, client, f, value, start, end, outcome, result, isCited, completion, error, key = null, text = f]) =>
+      ({ index, client, f, value, start, end, outcome, result, isCited, completion, error, key, text }));
+    this.all = known.concat(added).sort((one, other) => one.index - other.index);
+    this.wholeUntil = wholeUntil;
+  }
+
+  // Adds the operations of a long run that are not in the page itself. A page from a disk may not fetch, but run scripts.
+  loadLater(folder) {
+    globalThis.operations = (later, wholeUntil) => this.#set(later, this.all, wholeUntil);
+    const script = Object.assign(document.createElement("script"), { src: `${folder}messages/operations.js` });
+    return new Promise((resolve) => {
+      script.onload = script.onerror = resolve;
+      document.head.append(script);
+    });
   }
 
   get shown() {

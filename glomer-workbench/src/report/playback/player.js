@@ -3,7 +3,7 @@
 // from operation to operation.
 //
 // It dispatches `select` when the moment or the node changes, `follow` when the followed value changes,
-// and `rest` when a moment that the user selected belongs in the address.
+// `operations` when it has loaded further ones, and `rest` when the user's selection belongs in the address.
 
 class Player extends EventTarget {
   // Limits of the playing time between two events, in ms. Between the limits, it is the time of the run.
@@ -13,6 +13,8 @@ class Player extends EventTarget {
   operation = null;
   operations;
   timeline;
+  // The time at which the last run ends.
+  end = 0;
   #root;
   #films;
   // The film with the most events, whose steps name the moments.
@@ -21,6 +23,9 @@ class Player extends EventTarget {
   // For each film, the first event in which the runs differ. Before it, all have the same messages.
   #differences;
   #chosen = null;
+  #followed = "";
+  // Resolves once the page has all operations that it can get.
+  #loaded;
   #isPlaying = false;
   // Counters by which a later request replaces an earlier one.
   #turn = 0;
@@ -38,7 +43,8 @@ class Player extends EventTarget {
     this.#last = Math.max(run.steps ? run.parts.nearest(run.steps - 1, -1) : 0, 0);
     const differences = root.dataset.difference?.split(" ");
     this.#differences = new Map(this.#films.map((film, i) => [film, Number(differences?.[i] ?? Infinity)]));
-    this.operations = new Operations(run.scene.operations);
+    this.operations = new Operations(run.scene);
+    this.#loaded = run.scene.has_later && this.operations.loadLater(run.folder);
     this.timeline = new Timeline(this.#find(".controls"), run, this.operations, this);
 
     this.#find("[name=play]").addEventListener("click", () => this.toggle());
@@ -46,9 +52,7 @@ class Player extends EventTarget {
     this.#find("[name=on]").addEventListener("click", () => this.stepOn(1));
     this.#find(".follow")?.addEventListener("submit", (event) => {
       event.preventDefault();
-      const value = event.target.elements.value.value.trim();
-      window.history.replaceState(null, "", `#follow-${encodeURIComponent(value)}`);
-      this.#follow(value, true);
+      this.#follow(event.target.elements.value.value.trim(), true).then(() => this.dispatchEvent(new Event("rest")));
     });
     window.addEventListener("resize", () => this.timeline.draw());
   }
@@ -141,6 +145,7 @@ class Player extends EventTarget {
 
   // Shows the current moment in all panes.
   #render() {
+    this.#find(".notice").textContent = "";
     this.#films.forEach((film) => film.inspect(this.time, this.#chosen));
     this.#lead.inspector.showOperation(this.operation);
     this.#animate();
@@ -219,6 +224,7 @@ class Player extends EventTarget {
   choose(name) {
     this.#chosen = this.#chosen === name ? null : name;
     this.#render();
+    this.#rest();
   }
 
   pause() {
@@ -285,49 +291,83 @@ class Player extends EventTarget {
     }[key];
   }
 
-  // Follows a value in all runs. `isLed` also selects the first message with the value.
+  // Follows a value in all runs. `isLed` also selects the first message with the value. Returns whether one has it.
   async #follow(value, isLed) {
     const films = this.#films;
     const ticket = ++this.#following;
-    this.#find(".follow input").value = value;
+    this.#find(".follow input").value = this.#followed = value;
     const begins = await Promise.all(films.map((film) => film.follow(value)));
-    if (ticket !== this.#following) return;
+    if (ticket !== this.#following) return true;
     const times = await Promise.all(films.map((film, i) => film.timeOf(begins[i])));
     const first = times.indexOf(Math.min(...times));
     if (isLed && times[first] < Infinity) await this.#go(this.#momentOf(begins[first], films[first]), false);
     else this.#animate();
     this.dispatchEvent(new Event("follow"));
+    return times[first] < Infinity;
   }
 
-  // Selects what an address names: #moment-1234 or #event-1234 for an event, #time-500000 for a time in
-  // ns, #op-12 for an operation, or #follow-42 for a value. Returns undefined for other addresses.
-  recall(address) {
-    const [, what, which] = /^#(moment|event|time|op|follow)-([^?]*)/.exec(address) ?? [];
-    const number = Number(which) || 0;
-    if (what === "follow") return this.#find(".follow") ? this.#follow(decodeURIComponent(which), true) : undefined;
-    if (what === "time") return this.#go(this.#momentFrom(number), false);
-    if (what === "op") return this.#go(this.#momentOfOperation(this.operations.find(number)), false);
-    if (what) return this.#go(this.#momentNear(number), false);
+  // The value that the page follows unless the user chooses another one.
+  get #usualValue() {
+    return this.#films.map(({ run }) => run.scene.follow).find(Boolean) ?? "";
   }
 
-  // Shows the moment of the page's address or, without one, the decisive moment.
+  // Writes the whole selection into the address. `further` has the names and values of other panes.
+  remember(further = []) {
+    const query = new URLSearchParams(further);
+    if (this.#followed !== this.#usualValue) query.set("follow", this.#followed);
+    if (this.#chosen) query.set("node", this.#chosen);
+    window.history.replaceState({ isWhole: true }, "", `#${this.place}${query.size ? `?${query}` : ""}`);
+  }
+
+  // Selects what the address names: #moment-1234 or #event-1234 for an event, #time-500000 for a time in ns, #op-12 for
+  // an operation, or #follow-42 for a value. A link changes only what it names. Returns whether it named a moment.
+  async recall({ name, query, isWhole } = readAddress()) {
+    const [, what, which] = /^(moment|event|time|op|follow)-(.*)/s.exec(name) ?? [];
+    const number = /^-?\d+$/.test(which) ? Number(which) : NaN;
+    const { scene, names } = this.#lead.run;
+    if (isWhole) this.#chosen = names.includes(query.get("node")) ? query.get("node") : what ? null : scene.opening_at?.node ?? null;
+
+    let isKnown = !Number.isNaN(number);
+    if (what === "op" && !this.operations.find(number)) await this.#loaded;
+    if (what === "follow") isKnown = Boolean(this.#find(".follow")) && (await this.#follow(which, true));
+    else if (what === "op") isKnown = Boolean(this.operations.find(number));
+    if (what ? !isKnown : isWhole) await this.#go(this.#decisive(), false);
+    else if (what === "op") await this.#go(this.#momentOfOperation(this.operations.find(number)), false);
+    else if (what === "time") await this.#go(this.#momentFrom(number), false);
+    else if (what && what !== "follow") await this.#go(this.#momentNear(number), false);
+    if (what && !isKnown) {
+      const kind = { op: "operation", follow: "message with the value", time: "time" }[what] ?? "event";
+      this.#find(".notice").textContent = `This page has no ${kind} ${which}, so it shows the moment at which it usually opens.`;
+    }
+
+    const value = query.get("follow") ?? this.#usualValue;
+    if (isWhole && what !== "follow" && value !== this.#followed && this.#find(".follow")) await this.#follow(value, false);
+    return Boolean(what);
+  }
+
+  // Returns the moment that decided the run, or in which two runs first differ.
+  #decisive() {
+    const { conflict, opening, opening_at } = this.#lead.run.scene;
+    const difference = this.#differences.get(this.#lead);
+    const operation = this.#films.length === 1 && this.operations.find(conflict?.[0]);
+    if (difference < Infinity) return this.#momentNear(difference);
+    if (operation) return this.#momentOfOperation(operation);
+    return opening_at ? this.#momentFrom(opening_at.time) : this.#momentNear(opening ?? 0);
+  }
+
+  // Shows the selection in the page's address or, without one, the decisive moment.
   async open() {
     try {
-      const { scene, steps, failure } = this.#lead.run;
-      const difference = this.#differences.get(this.#lead);
-      const isCompared = difference < Infinity;
-      const ends = this.#films.map((film) => film.run.scene.end ?? film.timeOf(film.run.steps - 1));
-      this.timeline.open(Math.max(...(await Promise.all(ends))), this.#films.length === 1 && scene.zoom);
-      if (isCompared) await this.#markDifference();
-      else this.timeline.mark("cited", [...(failure ? [failure] : []), ...(scene.marks ?? []).map(([step, time]) => ({ step, time }))]);
+      const { scene, failure } = this.#lead.run;
+      this.end = Math.max(...this.#films.map((film) => film.run.scene.end));
+      this.timeline.open(this.end, this.#films.length === 1 && scene.zoom);
+      if (this.#differences.get(this.#lead) < Infinity) await this.#markDifference();
+      else this.timeline.mark("cited", [...(failure ? [failure] : []), ...scene.marks.map(([step, time]) => ({ step, time }))]);
 
-      const operation = this.#films.length === 1 && this.operations.find(scene.conflict?.[0]);
-      const decisive = () => (operation ? this.#momentOfOperation(operation) : this.#momentNear(isCompared ? difference : scene.opening ?? 0));
-      const recalled = this.recall(location.hash);
-      await (recalled ?? this.#go(decisive(), false));
-      if (recalled) this.timeline.reveal();
-      const value = this.#films.map(({ run }) => run.scene.follow).find((value) => value !== undefined && value !== null);
-      if (value && steps && !this.#following) await this.#follow(value, false);
+      if (await this.recall({ ...readAddress(), isWhole: true })) this.timeline.reveal();
+      if (!(await this.#loaded)) return;
+      this.timeline.draw();
+      this.dispatchEvent(new Event("operations"));
     } catch (error) {
       this.#fail(error);
     }
@@ -355,6 +395,14 @@ function onKeys(actionOf) {
     pressed.preventDefault();
     act();
   });
+}
+
+// Returns the parts of the address. It has the whole selection if it is empty, or if the page wrote it.
+function readAddress() {
+  const [, name, query] = /^#?([^?]*)\??(.*)/s.exec(location.hash);
+  // Unlike `decodeURIComponent`, this accepts a stray percent sign.
+  const decoded = new URLSearchParams(`name=${name.replaceAll("+", "%2B").replaceAll("&", "%26")}`).get("name");
+  return { name: decoded, query: new URLSearchParams(query), isWhole: !name || Boolean(window.history.state?.isWhole) };
 }
 
 // Calls a function when the address changes, and when the user clicks a link to the current address.

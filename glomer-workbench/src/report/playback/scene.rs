@@ -16,16 +16,19 @@ use serde::Serialize;
 
 use super::labels::label;
 use super::logs::{self, TimedLog};
-use super::opening::Opening;
+use super::opening::{NodeAt, Opening};
 use super::states;
 use crate::report::clients::ClientNames;
 use crate::report::lamport::{Diagram, json};
 use crate::report::operations::Pair;
 use crate::report::text::excerpt;
-use crate::report::{edn_view, page};
+use crate::report::{edn_view, page, write_part};
 
 /// Maximum number of operations in the page, without those that the verdict refers to. As many probes may follow.
 const MAX_OPERATIONS: usize = 10_000;
+/// Maximum number of further operations, which the page loads from a file once it has opened.
+const MAX_LATER: usize = 100_000;
+const LATER_FILE: &str = "operations.js";
 /// Number of operations before and after each operation of the conflict that the page has, too, and
 /// the maximum number of such windows.
 const AROUND: usize = 200;
@@ -54,13 +57,18 @@ struct Scene<'a> {
     activity: Vec<[usize; 3]>,
     /// The time up to which the page has all operations.
     whole_until: i64,
+    /// Whether a file has further ones.
+    has_later: bool,
     /// The steps of the messages that the explanation cites, with their times.
     marks: &'a [(usize, i64)],
-    /// The first reason why the run is not valid.
-    reason: Option<&'a str>,
+    /// The first reason why the run is not valid, or the closing line with its caveat.
+    reason: Option<String>,
+    warnings: &'a [String],
     /// The step at which the page opens, unless it has a conflict.
     opening: Option<usize>,
     conflict: &'a [usize],
+    /// The turn at which it opens without both.
+    opening_at: Option<NodeAt<'a>>,
     /// The times between which the timeline opens. Default: the whole run.
     zoom: Option<(i64, i64)>,
     /// The value that a node lacks, which the page follows, and that node.
@@ -127,30 +135,52 @@ pub(in crate::report) fn scene(
     let first = run.results.why.reasons().first();
     let missing = first.and_then(|reason| Some(reason.missing()?.0));
     let trail = run.results.why.trails.first().filter(|_| missing.is_none());
+    let slowest = run.missed_target.and_then(|target| target.slowest.as_ref());
     let end = page::end(run, diagram);
+    let (chosen, later) = chosen(run, operations, clients, opening.conflict);
+    let until = |count| {
+        operations
+            .get(count)
+            .map_or(end, |pair: &Pair<'_>| pair.invocation.time)
+    };
+    if !later.is_empty() {
+        let until = until(MAX_OPERATIONS + MAX_LATER);
+        write_part(
+            dir,
+            LATER_FILE,
+            &format!("operations({},{until})", json(&later)),
+        )?;
+    }
     let scene = Scene {
         workload: run.workload.name(),
         verdict: run.results.validity.to_string(),
         end,
         main_phase_end: run.main_phase_end,
         faults: faults.iter().map(fault).collect(),
-        operations: chosen(run, operations, clients, opening.conflict),
+        operations: chosen,
         activity: activity(operations, end),
-        whole_until: (operations.get(MAX_OPERATIONS)).map_or(end, |pair| pair.invocation.time),
+        whole_until: until(MAX_OPERATIONS),
+        has_later: !later.is_empty(),
         marks: &diagram.marks,
-        reason: first.map(Reason::headline),
+        reason: match run.results.caveat {
+            Some(_) => Some(run.closing()),
+            None => first.map(|reason| reason.headline().to_owned()),
+        },
+        warnings: &run.results.warnings,
         opening: opening.event.map(|(step, _)| step),
         conflict: opening.conflict,
+        opening_at: opening.turn,
         zoom: opening.zoom(run, diagram, operations, end),
         follow: missing
             .and_then(|missing| followed(&missing.value))
-            .or(trail.map(|trail| trail.value.clone())),
+            .or(trail.map(|trail| trail.value.clone()))
+            .or(slowest.map(|last| last.value.clone())),
         carriers: trail.map(|trail| &trail.messages[..]),
         lacking: missing.map(|missing| missing.node.as_str()),
         fields: ValueFields::new(run.workload.value_fields(), run.journal),
         replay: run.is_virtual.then_some(run.replay),
         logs: logs::timed(dir, &paths, opening.time(operations))?,
-        states: states::files(dir, &paths),
+        states: states::copy(dir, &paths)?,
     };
     Ok(html! { script #scene type="application/json" { (PreEscaped(json(&scene))) } })
 }
@@ -203,13 +233,13 @@ fn fault(period: &FaultPeriod) -> Fault<'_> {
 }
 
 /// Returns the operations for the page: the first ones, the first probes, all that the verdict refers to, and
-/// those around the conflict.
+/// those around the conflict. Also returns the next ones.
 fn chosen<'a>(
     run: &ReportInput<'_>,
     operations: &[Pair<'a>],
     clients: &ClientNames,
     conflict: &[usize],
-) -> Vec<Operation<'a>> {
+) -> (Vec<Operation<'a>>, Vec<Operation<'a>>) {
     let reasons = run.results.why.reasons().iter();
     let cited: BTreeSet<usize> = reasons.flat_map(Reason::operations).copied().collect();
     let in_results = edn_view::operations(&run.results.map);
@@ -231,18 +261,22 @@ fn chosen<'a>(
         .filter_map(|position| operations.get(*position))
         .collect();
     let first_probe = (run.probes.0.first()).map_or(operations.len(), |op| position_of(&op.index));
-    let shown = operations.iter().enumerate().filter(|(position, pair)| {
-        *position < MAX_OPERATIONS
-            || (first_probe..first_probe + MAX_OPERATIONS).contains(position)
-            || is_among(&cited, pair)
-            || is_among(&in_results, pair)
-            || conflict
-                .iter()
-                .any(|other| other.abs_diff(*position) <= AROUND)
-    });
-    shown
-        .map(|(_, pair)| operation(pair, clients, is_among(&cited, pair), &conflicting))
-        .collect()
+    let (shown, later): (Vec<_>, Vec<_>) =
+        operations.iter().enumerate().partition(|(position, pair)| {
+            *position < MAX_OPERATIONS
+                || (first_probe..first_probe + MAX_OPERATIONS).contains(position)
+                || is_among(&cited, pair)
+                || is_among(&in_results, pair)
+                || conflict
+                    .iter()
+                    .any(|other| other.abs_diff(*position) <= AROUND)
+        });
+    let describe = |(_, pair)| operation(pair, clients, is_among(&cited, pair), &conflicting);
+    let later = later.into_iter().take(MAX_LATER);
+    (
+        shown.into_iter().map(describe).collect(),
+        later.map(describe).collect(),
+    )
 }
 
 fn operation<'a>(

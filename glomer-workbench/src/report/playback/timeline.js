@@ -149,7 +149,7 @@ class Timeline {
     const name = (text, y, kind = "") => svg("text", { class: `row ${kind}`, x: LEFT - 8, y }, svg("title", {}, text), shorten(text, 13));
     const timeOf = (step) => times[this.#run.starts.indexOf(step)] ?? this.#end;
     const shown = this.#operations.all.filter(({ start, end }) => this.#shows(start, end ?? Infinity));
-    const hasBars = !scene.activity?.length || (shown.length <= Timeline.MAX_BARS && this.#to <= scene.whole_until);
+    const hasBars = !scene.activity?.length || (shown.length <= Timeline.MAX_BARS && this.#to <= this.#operations.wholeUntil);
     const isWhole = this.#span === this.#end;
     const picture = this.#root.querySelector("svg");
     resize(picture, this.#root.clientWidth, height + (isWhole ? 0 : STRIP));
@@ -160,7 +160,7 @@ class Timeline {
       ...parts.gaps.filter(([from, past]) => this.#shows(timeOf(from), timeOf(past))).map(([from, past]) =>
         this.#band({ class: "gap", y: AXIS, height: height - AXIS }, timeOf(from), timeOf(past),
           svg("title", {}, `${count(past - from)} events are not on this page`))),
-      ...this.#phase(scene.main_phase_end ?? null, height),
+      ...this.#phase(scene.main_phase_end, height),
       ...faults.flatMap(([kind, periods], row) => {
         const y = AXIS + MARKS + FAULT * row;
         const band = (fault) => this.#band({ class: "fault", y: y + 1, height: FAULT - 3, rx: 2 }, fault.start, fault.stop ?? this.#end,

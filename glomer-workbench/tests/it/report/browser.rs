@@ -69,13 +69,18 @@ fn open(browser: &Path, file: &Path, fragment: &str) -> (Html, Vec<String>) {
 /// - `press(key, isShifted)`: presses a key
 /// - `seek(share)`: clicks the time line at this share of the run
 /// - `saved()`: returns the file that saves the diagram
-pub(crate) fn run_scripts(visits: &[(&Report, &str, &str)]) -> Option<Vec<Value>> {
+pub(crate) fn run_scripts(visits: &[(&impl AsRef<Path>, &str, &str)]) -> Option<Vec<Value>> {
     let browser = browser()?;
     let reader = TempDir::new().unwrap();
     let file = reader.path().join("reader.html");
     let scripts: String = (visits.iter())
         .map(|(report, fragment, script)| {
-            let index = report.0.path().join("index.html");
+            let path = report.as_ref();
+            let index = if path.is_dir() {
+                path.join("index.html")
+            } else {
+                path.to_owned()
+            };
             let parameters = "{page, window, find, all, until, press, seek, saved}";
             format!(
                 "await runScript('file://{}{fragment}', async ({parameters}) => {{ {script} }});\n",
@@ -122,9 +127,9 @@ fn the_scripts_run_without_errors_and_the_filter_works() {
     assert_eq!(
         results,
         [
-            json!(["8 of 8 operations", 8, false, title]),
-            json!(["1 of 8 operations", 1, true, title]),
-            json!(["1 of 8 operations", 1, false, title]),
+            json!(["8 of 8 rows", 8, false, title]),
+            json!(["1 of 8 rows", 1, true, title]),
+            json!(["1 of 8 rows", 1, false, title]),
         ]
     );
 }

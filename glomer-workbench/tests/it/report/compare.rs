@@ -50,8 +50,8 @@ fn comparison_with_timers(timers: &[i64]) -> Report {
     let dir = TempDir::new().unwrap();
     let runs = [("left", run(true)), ("right", run(false))];
     for (name, run) in &runs {
-        fs::create_dir_all(dir.path().join(name).join("node-logs")).unwrap();
-        for file in ["index.html", "node-logs/n0.states.js"] {
+        fs::create_dir_all(dir.path().join(name).join("messages")).unwrap();
+        for file in ["index.html", "messages/n0.states.js"] {
             fs::write(dir.path().join(name).join(file), run.file(file)).unwrap();
         }
     }

@@ -38,17 +38,13 @@ fn a_failed_failover_is_in_every_pane() {
         );
         let probes = texts(&page, "#history td .size").len();
         assert_eq!(probes, entries.matches(":type :invoke").count());
-        assert!(texts(&page, ".because code").contains(&"read".to_owned()));
-        assert!(!texts(&page, "#why")[0].contains('`'));
+        assert!(texts(&page, ".because").concat().contains("`read`"));
         assert!(!texts(&page, "nav a").contains(&"Plots".to_owned()));
         let tiles = texts(&page, ".tiles div");
-        assert!(
-            tiles.contains(&"main-phase messages6".to_owned()),
-            "{tiles:?}"
-        );
+        assert!(tiles.contains(&"messages6".to_owned()), "{tiles:?}");
         let mut counts = tiles
             .iter()
-            .filter_map(|tile| tile.strip_prefix("messages")?.parse::<usize>().ok());
+            .filter_map(|tile| tile.strip_prefix("later messages")?.parse::<usize>().ok());
         assert!(counts.next() > Some(probes), "{tiles:?}");
     }
     assert!(!whole.file("latency.svg").contains("failover"));

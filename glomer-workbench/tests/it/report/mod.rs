@@ -1,5 +1,7 @@
 //! The report of a run, its diagrams, and the list of runs that `glomer serve` shows.
 
+mod address;
+mod agreement;
 mod bars;
 mod browser;
 mod compare;
@@ -16,4 +18,5 @@ mod serve;
 mod state;
 mod stored;
 mod subjects;
+mod what_if;
 mod zoom;

@@ -9,8 +9,6 @@ use glomer_runtime::Rng;
 use glomer_runtime::sim::{Crash, CrashCause, NodeStep};
 use glomer_test::faults::plan::Plan;
 use glomer_test::faults::{Fault, Kill, Strike};
-use glomer_test::internal::checks::verdicts::check_history;
-use glomer_test::internal::explanation::Explanation;
 use glomer_test::verdict::{Validity, Verdict};
 use glomer_test::workloads::{Setting, TxnListAppend};
 use glomer_workbench::internal::drivers::{Run, Timing};
@@ -120,15 +118,7 @@ pub(crate) fn why_seven_is_lost(parts: &mut Parts) {
             &parts.nemesis,
         )
     };
-    let checked = check_history(&parts.workload, &setting, &run.history, None);
-    parts.why = Explanation::of_run(
-        checked.by_importance(),
-        &run,
-        &parts.workload,
-        &setting,
-        &parts.nemesis,
-    );
-    parts.journal = run.journal;
+    (parts.why, parts.journal) = super::sample::explained(run, &parts.workload, setting);
 }
 
 #[test]
@@ -222,8 +212,8 @@ fn the_page_has_figures_options_and_the_command_with_the_seed() {
     let page = page(&Report::new());
     let tiles: Vec<String> = texts(&page, ".tiles div");
     for tile in [
-        "operations3",
-        "final operations1",
+        "operations4",
+        "of them final1",
         "ok50.0 %",
         "messages6",
         "server messages per op2.25",
@@ -356,7 +346,7 @@ fn faults_of_clocks_links_and_processes_have_words_and_appear_in_the_film() {
     }
     assert_eq!(
         texts(&page, "#faults .effect div"),
-        ["n1 lost power right after its write to db"]
+        ["n1 lost power right after its write to `db`"]
     );
 
     let script =
@@ -369,14 +359,10 @@ fn faults_of_clocks_links_and_processes_have_words_and_appear_in_the_film() {
 }
 
 #[test]
-fn words_between_backticks_are_code_but_not_in_values() {
+fn backticks_stay_as_they_are() {
     let warning = r#"Its `<i>` got "a\"`b`" and ``, then `"` and `c`, then `<u>."#;
     let page = page(&Report::with(|parts| parts.warnings = vec![warning.into()]));
-    assert_eq!(texts(&page, ".warning code"), ["<i>", "\"", "c"]);
-    assert_eq!(
-        texts(&page, ".warning p"),
-        [r#"Its <i> got "a\"`b`" and ``, then " and c, then `<u>."#]
-    );
+    assert_eq!(texts(&page, ".warning p"), [warning]);
 }
 
 #[test]
@@ -459,7 +445,10 @@ fn errors_of_nodes_are_shown_for_valid_runs_too() {
     assert!(texts(&page, ".problem h2").contains(&"Errors of nodes".to_string()));
     assert_eq!(
         texts(&page, ".problem .cause > *"),
-        ["n1, 1,200×: put at <main>.rs:9", "`put` at <main>.rs:9: no"]
+        [
+            "n1, 1,200×: `put` at <main>.rs:9",
+            "`put` at <main>.rs:9: no"
+        ]
     );
 }
 
@@ -520,7 +509,7 @@ fn a_long_history_is_truncated_with_a_note() {
     assert_eq!(all(&page, "#history tbody tr").len(), 2_000);
     assert_eq!(
         texts(&page, "#history .note"),
-        ["The first 2,000 of 5,000 operations. All are in history.edn."]
+        ["The first 2,000 of 5,000 rows. All are in history.edn."]
     );
 }
 
@@ -550,7 +539,7 @@ fn a_truncated_history_keeps_operations_that_the_results_name() {
     assert_eq!(
         texts(&page, "#history .note"),
         [
-            "The first 2,000 of 2,500 operations, and 1 that the results name. \
+            "The first 2,000 of 2,500 rows, and 1 that the results name. \
           All are in history.edn."
         ]
     );

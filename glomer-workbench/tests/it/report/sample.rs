@@ -53,7 +53,13 @@ pub(crate) const HOSTILE: &str = r#"{"type":"broadcast","message":"\"<script>doc
 pub(crate) struct Net(pub(crate) Journal);
 
 impl Net {
-    fn record(&mut self, kind: EventKind, (ms, id): (i64, u64), way: (&str, &str), body: &str) {
+    pub(crate) fn record(
+        &mut self,
+        kind: EventKind,
+        (ms, id): (i64, u64),
+        way: (&str, &str),
+        body: &str,
+    ) {
         let [src, dest, body]: [Arc<str>; 3] = [way.0.into(), way.1.into(), body.into()];
         self.0.record(NetEvent::new(
             ms * 1_000_000,
@@ -108,8 +114,29 @@ pub(crate) fn recorded(history: &str, journal: Journal, nemesis: &Faults) -> Run
     run
 }
 
+/// Returns the explanation of a run of a workload, and its journal.
+pub(crate) fn explained(
+    run: Run,
+    workload: &AnyWorkload,
+    setting: Setting,
+) -> (Explanation, Journal) {
+    use glomer_test::internal::{case::Case, inquiry::Inquiry, judge::Trial, report};
+    let plan = glomer_engine::faults::plan::Plan {
+        setting,
+        ..glomer_engine::faults::plan::Plan::of(workload.clone(), 1)
+    };
+    let report = report::Report::new(Inquiry::new(Trial::new(Case::default(), plan, run)));
+    (report.results.why, report.inquiry.trial.run.journal)
+}
+
 /// A report in a temporary directory.
 pub(crate) struct Report(pub(crate) TempDir);
+
+impl AsRef<std::path::Path> for Report {
+    fn as_ref(&self) -> &std::path::Path {
+        self.0.path()
+    }
+}
 
 impl Report {
     /// Creates a report of [`HISTORY`], [`RESULTS`] and [`journal`], with the changes that `change`

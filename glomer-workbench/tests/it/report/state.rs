@@ -105,6 +105,6 @@ fn the_page_rejects_states_of_a_newer_version() {
     let Some(results) = run_scripts(&[(&report, "#moment-4", &script)]) else {
         return;
     };
-    let refusal = "node-logs/n0.states.js is of version 2; this page reads version 1.";
+    let refusal = "messages/n0.states.js is of version 2; this page reads version 1.";
     assert_eq!(results, [json!(refusal)]);
 }

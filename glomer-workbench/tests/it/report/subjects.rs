@@ -1,7 +1,5 @@
 //! The page opens at the subject of a sentence of *Why*, and a click on a sentence selects its subject.
 
-use glomer_test::internal::checks::verdicts::check_history;
-use glomer_test::internal::explanation::Explanation;
 use glomer_test::workloads::Setting;
 use serde_json::json;
 
@@ -26,11 +24,8 @@ fn lost_value(nodes: usize, spread: impl FnOnce(&mut Net)) -> Report {
     Report::with(|parts| {
         let setting = Setting::new(nodes);
         let run = super::sample::recorded(&history, net.0, &parts.nemesis);
-        let checked = check_history(&parts.workload, &setting, &run.history, None);
-        let verdicts = checked.by_importance();
-        parts.why = Explanation::of_run(verdicts, &run, &parts.workload, &setting, &parts.nemesis);
+        (parts.why, parts.journal) = super::sample::explained(run, &parts.workload, setting);
         parts.history = history;
-        parts.journal = run.journal;
     })
 }
 

@@ -66,7 +66,11 @@ pub(in crate::command::stored) fn findings(dir: &Path, mut record: Record) -> io
         // One list had the failed checks and the notes, and repeated the problem and the errors of nodes.
         let sentences = summary.objections.iter().cloned();
         if then == Some(Validity::False) && today != Validity::False {
-            let check = |text: String| FailedCheck { text, place: None };
+            let check = |text: String| FailedCheck {
+                text,
+                place: None,
+                slowest: None,
+            };
             *failed_checks = sentences.map(check).collect();
         } else {
             let repeated = usize::from(trial.run.problem.is_some())
