@@ -173,9 +173,11 @@ impl FromStr for MessageChange {
 pub(super) struct Changes<T> {
     /// Each change, and the number of messages that its link has carried.
     all: Vec<(MessageChange, u64)>,
-    /// Messages in flight that have a change.
-    in_flight: BTreeMap<MessageId, ChangedFate>,
+    /// Messages in flight that have another fate, with the change that asks for it.
+    in_flight: BTreeMap<MessageId, (ChangedFate, Option<MessageChange>)>,
     delayed: BTreeMap<(Duration, MessageId), Passage<T>>,
+    /// The changes whose messages were lost all the same.
+    futile: Vec<MessageChange>,
 }
 
 impl<T> Default for Changes<T> {
@@ -184,6 +186,7 @@ impl<T> Default for Changes<T> {
             all: Vec::new(),
             in_flight: BTreeMap::new(),
             delayed: BTreeMap::new(),
+            futile: Vec::new(),
         }
     }
 }
@@ -203,7 +206,8 @@ impl<T> Changes<T> {
             if change.from == from && change.to == to {
                 *sent += 1;
                 if change.number == *sent {
-                    self.in_flight.entry(id).or_insert(change.fate);
+                    let fate = (change.fate, Some(change.clone()));
+                    self.in_flight.entry(id).or_insert(fate);
                 }
             }
         }
@@ -211,10 +215,10 @@ impl<T> Changes<T> {
 
     /// Lets a message in flight arrive, whatever its change.
     pub(super) fn deliver(&mut self, id: MessageId) {
-        self.in_flight.insert(id, ChangedFate::Deliver);
+        self.in_flight.insert(id, (ChangedFate::Deliver, None));
     }
 
-    /// Describes the changes to messages that no node sent, or that have another fate from an earlier change.
+    /// Describes the changes that have no effect.
     pub(super) fn unused(&self) -> impl Iterator<Item = String> {
         self.all.iter().filter_map(|(change, sent)| {
             let MessageChange {
@@ -224,6 +228,11 @@ impl<T> Changes<T> {
                 let messages = if *sent == 1 { "message" } else { "messages" };
                 return Some(format!(
                     "{change} has no effect, since {from} sent only {sent} {messages} to {to}"
+                ));
+            }
+            if self.futile.contains(change) {
+                return Some(format!(
+                    "{change} has no effect, since that message is lost anyway"
                 ));
             }
             let (first, _) = self.all.iter().find(|(change, _)| {
@@ -240,6 +249,7 @@ impl<T> Changes<T> {
     /// Drops the changes to messages that no node has sent yet.
     pub(super) fn drop_unused(&mut self) {
         self.all.retain(|(change, sent)| *sent >= change.number);
+        self.futile.clear();
     }
 
     /// Applies the change to an arriving message. Returns `None` if the message is delayed: by its change, or
@@ -252,11 +262,13 @@ impl<T> Changes<T> {
     ) -> Option<Passage<T>> {
         match self.in_flight.remove(&passage.id) {
             None => {}
-            Some(ChangedFate::Drop) => passage.fate = Fate::Dropped(Dropped::Loss),
-            // The receiver is down.
-            Some(ChangedFate::Deliver) if passage.fate == Fate::Dropped(Dropped::Down) => {}
-            Some(ChangedFate::Deliver) => passage.fate = Fate::Delivered,
-            Some(ChangedFate::Delay(by)) => earliest = earliest.max(Some(now + by)),
+            Some((fate, change)) => match (fate, passage.fate) {
+                (ChangedFate::Drop, _) => passage.fate = Fate::Dropped(Dropped::Loss),
+                (ChangedFate::Deliver, Fate::Dropped(Dropped::Down))
+                | (ChangedFate::Delay(_), Fate::Dropped(_)) => self.futile.extend(change),
+                (ChangedFate::Deliver, _) => passage.fate = Fate::Delivered,
+                (ChangedFate::Delay(by), _) => earliest = earliest.max(Some(now + by)),
+            },
         }
         let Some(due) = earliest else {
             return Some(passage);

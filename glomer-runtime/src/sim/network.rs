@@ -600,7 +600,10 @@ impl<T> Network<T> {
                 return Some(self.pass_connection(changed));
             }
         }
-        let delayed = self.changes.poll(now)?;
+        let mut delayed = self.changes.poll(now)?;
+        if delayed.fate == Fate::Delivered && self.endpoints[delayed.dest.index()].down {
+            delayed.fate = Fate::Dropped(Dropped::Down);
+        }
         Some(self.pass_connection(delayed))
     }
 

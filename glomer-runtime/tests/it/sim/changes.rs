@@ -28,7 +28,6 @@ fn a_change_affects_one_message_of_a_link_alone() {
         }
         (arrivals, net.unused_changes().collect::<Vec<_>>())
     };
-    let blocked = Fate::Dropped(Dropped::Partition);
     let (usual, unused) = arrivals("");
     assert_eq!(usual.len(), 6);
     assert!(unused.is_empty());
@@ -36,7 +35,6 @@ fn a_change_affects_one_message_of_a_link_alone() {
         ("drop:n1:n0:2", 11, (ms(10), Fate::Dropped(Dropped::Loss))),
         ("deliver:n0:n1:3", 2, (ms(10), Fate::Delivered)),
         ("delay:n1:n0:1:0.5", 10, (ms(510), Fate::Delivered)),
-        ("delay:n0:n1:1:0.5", 0, (ms(510), blocked)),
     ] {
         let (mut arrived, unused) = arrivals(change);
         let index = arrived.iter().position(|(found, ..)| *found == message);
@@ -50,6 +48,25 @@ fn a_change_affects_one_message_of_a_link_alone() {
     assert_eq!(arrived, usual);
     let why = "drop:n0:n1:4 has no effect, since n0 sent only 3 messages to n1";
     assert_eq!(unused, [why]);
+
+    let (arrived, unused) = arrivals("delay:n0:n1:1:0.5");
+    assert_eq!(arrived, usual);
+    let why = "delay:n0:n1:1:0.5 has no effect, since that message is lost anyway";
+    assert_eq!(unused, [why]);
+}
+
+#[test]
+fn a_delayed_message_is_lost_if_its_receiver_has_died_meanwhile() {
+    let mut net = Network::new(Latency::constant(ms(10)), Rng::seeded(42));
+    let [a, b] = ["n0", "n1"].map(|name| net.add(name, Role::Server));
+    net.change("delay:n0:n1:1:0.5".parse().unwrap());
+    net.send(ms(0), a, b, ());
+    assert!(net.poll(ms(10)).is_none());
+    net.take_down(b);
+    assert_eq!(
+        net.poll(ms(510)).unwrap().fate,
+        Fate::Dropped(Dropped::Down)
+    );
 }
 
 #[derive(Debug, Default)]
