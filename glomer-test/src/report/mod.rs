@@ -66,12 +66,11 @@ impl Report {
             evidence_of_problem,
             inquiry,
         };
-        let is_valid = report.ending() == Ending::Valid;
-        report.set_caveat(
-            is_valid
-                .then(|| Summary::from_run(&report).caveat())
-                .flatten(),
-        );
+        let caveat = match report.ending() {
+            Ending::Valid => Summary::from_run(&report).caveat(),
+            _ => None,
+        };
+        report.set_caveat(caveat);
         report
     }
 

@@ -1,12 +1,13 @@
 //! The search of `Test` and of all commands. A single run is a search with one seed.
 //!
-//! This file has the path from a seed to a printed failure, top to bottom:
+//! This file has the path from a seed to a failure in words, top to bottom:
 //!
 //! ```text
-//! seed -> case and plan -> Trial -> Inquiry -> Report -> text
+//! seed -> case and plan -> Trial -> Inquiry -> Report
 //! ```
 //!
-//! `seeds` spreads it over threads. The callers print and store what the [`Event`]s bring them.
+//! `seeds` spreads it over threads. The callers store what the [`Event`]s bring them, and print the last one with
+//! [`Layout::blocks`](crate::report::failure::Layout::blocks).
 
 mod event;
 mod open_runs;

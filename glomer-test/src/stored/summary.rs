@@ -160,6 +160,9 @@ pub struct ChallengeSeed {
     /// Whether no short run with this seed came first. One might fail, and so hide this run.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub no_short_run: bool,
+    /// Whether the run is an extra one. It has no targets, so `glomer test` repeats it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_extra: bool,
 }
 
 impl RunSummary {

@@ -197,10 +197,7 @@ fn tolerated_errors_that_nodes_log_are_reported() {
     assert_eq!(others[0]["last"][0], "started with", "{others}");
     let page = read(&sandbox.path("store/latest/index.html"));
     assert!(page.contains("Errors of nodes"));
-    assert!(
-        page.contains("×: <code>echo</code> at node.sh:9</p>"),
-        "{page}"
-    );
+    assert!(page.contains("×: `echo` at node.sh:9</p>"), "{page}");
 }
 
 #[test]

@@ -173,7 +173,7 @@ fn only_a_page_of_the_server_can_start_a_what_if_run() {
     let pair = server.get(&format!("/compare?run={first}&run={second}"));
     assert!(pair.contains("Two runs side by side"), "{pair}");
     let one = server.get(&format!("/compare?run={first}"));
-    assert!(one.contains("choose two runs to compare, not 1"), "{one}");
+    assert!(one.contains("Select two runs to compare, not 1"), "{one}");
 }
 
 #[test]

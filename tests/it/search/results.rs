@@ -189,7 +189,7 @@ fn a_replay_names_each_input_that_it_ignores() {
         "faults[0] of the schedule has no effect",
         "operations[1] of the schedule has no effect",
         "\"--latncy\" in \"arguments\"",
-        "drop:n0:n1:1 has no effect, since the run already has deliver:n0:n1:1",
+        "Changed run: gossip from n0 to n1 lost.",
         "add: -- '<arguments>'",
         "the end of faults[0]",
     ] {

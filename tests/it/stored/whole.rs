@@ -211,7 +211,7 @@ fn serve_lists_and_shows_the_runs_of_commands_and_of_tests() {
         }
         assert!(
             server
-                .get("/test/node-logs/n0.states.js")
+                .get("/test/messages/n0.states.js")
                 .contains("states(\"n0\"")
         );
         let names_program = list.contains("<code>planted broadcast-does-not-retry</code>");

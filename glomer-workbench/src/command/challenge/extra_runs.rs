@@ -161,8 +161,15 @@ impl Series<'_> {
             }
 
             let headline = format!("{}, {}", extra.name, reason.headline());
-            let command = self.test_command(&report.case, extra.seed);
-            let warning = Blocks::command(format!("{headline}. To see that run:"), command);
+            let text = format!("{headline}. To see that run:");
+            if let Some(kept) = &mut official.stored {
+                let command = self.test_command(&report.case.shareable(), extra.seed);
+                kept.report
+                    .results
+                    .warnings
+                    .push(format!("{text} {command}"));
+            }
+            let warning = Blocks::command(text, self.test_command(&report.case, extra.seed));
             official.outcome.warnings.push(warning.to_string());
             official.warnings.push(warning);
             official.outcome.caveat = Some(headline);

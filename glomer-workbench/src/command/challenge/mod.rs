@@ -186,7 +186,7 @@ pub(super) fn missed_targets(trial: &Trial) -> Vec<Finding> {
 /// Returns the command that repeats a run of a challenge, with further options. No challenge changes messages.
 pub(super) fn command(run: &ChallengeSeed, case: &Case, kept: &[String]) -> Option<String> {
     // The name may come from the folder of a stranger.
-    if workload_of(&run.name).is_none() || !case.what_if.is_empty() {
+    if workload_of(&run.name).is_none() || run.is_extra || !case.what_if.is_empty() {
         return None;
     }
     let mut further = [kept, &option("seed", run.seed)].concat();

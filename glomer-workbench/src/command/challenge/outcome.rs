@@ -26,7 +26,7 @@ pub(super) struct ChallengeRun {
     pub(super) ending: Ending,
     /// Whether a node ended the last run before its first operation.
     pub(super) has_failed_start: bool,
-    /// The last run, if it is valid and stored.
+    /// The last official run, if it is valid.
     pub(super) stored: Option<KeptRun>,
     /// The seed of the last run.
     pub(super) seed: u64,
@@ -84,6 +84,7 @@ fn one() -> u64 {
 impl ChallengeRun {
     /// Returns a later run that has failed, with the figures of this official one.
     pub(super) fn overruled_by(self, mut later: ChallengeRun) -> ChallengeRun {
+        later.stored = self.stored;
         later.outcome.targets = self.outcome.targets;
         later.outcome.messages_per_operation = self.outcome.messages_per_operation;
         later

@@ -193,7 +193,7 @@ impl Series<'_> {
         Ok(run)
     }
 
-    /// Gives the stored run of a challenge that is done the caveat of all its runs.
+    /// Gives the valid official run the caveat of all runs of its challenge.
     pub(super) fn store_caveat(&self, run: &mut ChallengeRun) -> io::Result<()> {
         let Some(KeptRun {
             mut report,
@@ -203,10 +203,18 @@ impl Series<'_> {
         else {
             return Ok(());
         };
-        if !run.outcome.done || report.results.caveat == run.outcome.caveat {
+        let caveat = if run.outcome.done {
+            run.outcome.caveat.clone()
+        } else {
+            Some(format!(
+                "a later run of challenge {} did not pass",
+                seed.name
+            ))
+        };
+        if report.results.caveat == caveat {
             return Ok(());
         }
-        report.set_caveat(run.outcome.caveat.clone());
+        report.set_caveat(caveat);
         let job = self.job(self.case())?;
         job.challenge.get_or_init(|| seed);
         job.write(&report, &dir, None, Files::Words)
@@ -368,14 +376,12 @@ impl Keeper<'_> {
     fn store(&mut self, run: &mut Investigation) -> io::Result<()> {
         let job = self.saver.job;
         let seed = run.report.seed;
-        // An extra run has no targets, so `glomer test` repeats it.
-        if self.series.part != Part::Extra {
-            job.challenge.get_or_init(|| ChallengeSeed {
-                name: self.series.challenge.name.to_owned(),
-                seed,
-                no_short_run: job.case.is_virtual() && self.short_seed != Some(seed),
-            });
-        }
+        job.challenge.get_or_init(|| ChallengeSeed {
+            name: self.series.challenge.name.to_owned(),
+            seed,
+            no_short_run: job.case.is_virtual() && self.short_seed != Some(seed),
+            is_extra: self.series.part == Part::Extra,
+        });
         warn_of_unrepeatable(&run.report, &job.progress);
         self.saver.follow(&mut Event::Judged(run))
     }

@@ -134,12 +134,13 @@ fn page_of(
         |difference| difference.text,
     );
     let mut headings = Vec::new();
-    let mut workload = String::new();
+    let mut workloads = Vec::new();
     for (run, [.., scene]) in runs.iter().zip(&data) {
         let about: About = serde_json::from_str(scene).map_err(io::Error::other)?;
         headings.push(heading(run, &about));
-        workload = about.workload;
+        workloads.push(about.workload);
     }
+    workloads.dedup();
     let page = html! {
         (DOCTYPE)
         html lang="en" {
@@ -153,7 +154,7 @@ fn page_of(
             }
             body {
                 header {
-                    p.brand { "glomer: two runs of " (workload) }
+                    p.brand { "glomer: two runs of " (workloads.join(" and ")) }
                     h1 { (title) }
                 }
                 main {

@@ -166,8 +166,8 @@ class Parts {
         script.remove();
         const { content, version } = Parts.arrived.get(script.src);
         Parts.arrived.delete(script.src);
-        if (version <= Parts.VERSION) return resolve(content);
-        reject(new Error(`${script.src} is written by a newer version of Glomer, in version ${version} of its format; this page reads version ${Parts.VERSION}. Put back the folder messages that came with this page.`));
+        if (version === Parts.VERSION) return resolve(content);
+        reject(new Error(`${script.src} is written by another version of Glomer. Put back the folder messages that came with this page.`));
       };
       script.onerror = () => {
         script.remove();

@@ -46,7 +46,8 @@ class Inspector {
       const heading = element("h3", f);
       heading.append(element("span", outcome, `tag ${outcome}`));
       const line = element("p", `Operation ${index} of ${client}, ${moment(start)} to ${end === null ? "the end" : moment(end)}. `);
-      line.append(Object.assign(element("a", "In the history"), { href: "#history" }));
+      // The table has only the first rows of a long run.
+      if (document.getElementById(`op-${index}`)) line.append(Object.assign(element("a", "In the history"), { href: "#history" }));
       const facts = element("dl", "", "facts");
       for (const [name, text] of Object.entries({ key, value, result: result !== value && result, error })) {
         if (text) facts.append(element("dt", name), element("dd", text));
@@ -87,12 +88,11 @@ class Inspector {
   #showChanges(arrow) {
     const { names, scene, folder } = this.#run;
     const box = this.#find(".changes");
-    box.hidden = !(arrow?.number && scene.replay);
+    // No change lets a message reach a dead node.
+    box.hidden = !(arrow?.number && scene.replay) || arrow.fate === "down";
     if (box.hidden) return box.lastChild.replaceChildren();
     const link = [names[arrow.src], names[arrow.dest], arrow.number].join(":");
-    const changes = [isLost(arrow) ? [`deliver:${link}`, "arrived"] : [`drop:${link}`, "been lost"], [`delay:${link}:1`, "been 1 s late"]];
-    // No change lets a message reach a dead node.
-    if (arrow.fate === "down") changes.shift();
+    const changes = isLost(arrow) ? [[`deliver:${link}`, "arrived"]] : [[`drop:${link}`, "been lost"], [`delay:${link}:1`, "been 1 s late"]];
     box.lastChild.replaceChildren(...changes.flatMap(([change, said]) => [element("p", `What if it had ${said}?`), whatIf(change, scene.replay, folder)]));
   }
 

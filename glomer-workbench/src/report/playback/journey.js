@@ -87,7 +87,7 @@ class Journey {
     const dropped = [...this.#drops.values()].flat().length;
     const found = never.length < this.#nodes.length ? `${this.#learned.size} of ${this.#nodes.length} nodes learned of it; ${new Intl.ListFormat("en-GB").format(never)} never did`
       : dropped ? `no node learned of it; ${dropped} message${dropped === 1 ? " was" : "s were"} dropped`
-      : `no message to a node has ${this.#wanted}`;
+      : `no message to a node has the value ${this.#wanted}`;
     return found + (this.#run.parts.isWhole ? "" : ", as far as the page has the messages");
   }
 

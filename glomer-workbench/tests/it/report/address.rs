@@ -116,25 +116,26 @@ fn the_filter_matches_only_values() {
 }
 
 #[test]
-fn no_change_is_offered_that_lets_a_message_reach_a_dead_node() {
+fn only_changes_with_an_effect_are_offered() {
     let report = Report::with(|parts| {
         let mut net = super::sample::Net::default();
-        for (id, why) in [(0, Dropped::Partition), (1, Dropped::Down)] {
+        let [cut, down] = [Dropped::Partition, Dropped::Down].map(EventKind::Drop);
+        for (id, end) in [(0, cut), (1, down), (2, EventKind::Recv)] {
             let at = 1_000 * (id as i64 + 1);
             net.send((at, id), ("n0", "n1"), "{}");
-            net.record(EventKind::Drop(why), (at + 1, id), ("n0", "n1"), "{}");
+            net.record(end, (at + 1, id), ("n0", "n1"), "{}");
         }
         parts.journal = net.0;
         parts.is_virtual = true;
     });
-    let script = "await until(() => find('.changes p'));
+    let script = "await until(() => find('.event pre'));
         return all('.changes p').map((it) => it.textContent)";
-    let visits = ["#moment-1", "#moment-3"].map(|address| (&report, address, script));
+    let visits = ["#moment-1", "#moment-3", "#moment-5"].map(|address| (&report, address, script));
     if let Some(results) = run_scripts(&visits) {
-        let late = "What if it had been 1 s late?";
+        let received = json!(["What if it had been lost?", "What if it had been 1 s late?"]);
         assert_eq!(
             results,
-            [json!(["What if it had arrived?", late]), json!([late])]
+            [json!(["What if it had arrived?"]), json!([]), received]
         );
     }
 }

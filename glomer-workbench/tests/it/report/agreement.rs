@@ -157,10 +157,39 @@ fn the_caveat_of_a_challenge_heads_its_page_and_its_entry() {
     assert!(entry.contains("g-counter, challenge 4"), "{entry}");
     assert!(ran.sandbox.kept("jepsen.log").contains(&closing));
     ran.sandbox.expect("explain", 0, &closing);
+    let warnings = ran.sandbox.results()["warnings"].to_string();
+    assert!(warnings.contains("To see that run: "), "{warnings}");
+    assert!(!warnings.contains("in-order"), "{warnings}");
     let script = "return find('.closing').textContent";
     let visits = [ran.dir.clone(), ran.dir.join("explained")];
     if let Some(pages) = run_scripts(&visits.each_ref().map(|dir| (dir, "", script))) {
         assert_eq!(pages, [json!(closing), json!(closing)]);
+    }
+}
+
+#[test]
+fn the_list_shows_that_a_challenge_failed_after_its_official_runs() {
+    let ran = run(CHALLENGER, "challenge 4 --seed 1 -- counter");
+    let [extra, official] = &listed(&ran.sandbox)[..] else {
+        panic!("{}", ran.text);
+    };
+    assert!(
+        extra.starts_with("invalidg-counter, challenge 4"),
+        "{extra}"
+    );
+    let closing = "Valid, but a later run of challenge 4 did not pass.";
+    assert!(official.contains(closing), "{official}");
+}
+
+#[test]
+fn the_page_keeps_the_blanks_of_values() {
+    let node = ERRING.replace(r#"body.get("echo")"#, r#""a  b""#);
+    let test = "test -w echo --node-count 1 --time-limit 1 --seed 1 -- log";
+    let ran = run(&with_clock_protocol(&node), test);
+    let script = "await until(() => find('.operation-now dd'));
+        return ['#why', '#history', '.operation-now'].map((it) => find(it).innerText.includes('a  b'))";
+    if let Some(pages) = run_scripts(&[(&ran.dir, "#op-0?tab=history", script)]) {
+        assert_eq!(pages, [json!([true, true, true])]);
     }
 }
 

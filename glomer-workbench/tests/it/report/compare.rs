@@ -1,7 +1,6 @@
 //! The comparison of two runs, in a real browser.
 
 use std::fs;
-use std::path::Path;
 
 use glomer_runtime::internal::FiredTimer;
 use glomer_workbench::internal::report::compare::{ComparedRun, page};
@@ -143,74 +142,13 @@ fn the_page_opens_at_the_first_difference_and_marks_it() {
     );
 }
 
-/// `glomer serve` also compares runs of earlier versions.
-#[test]
-fn messages_of_version_2_can_be_read() {
-    let way = ["7.162 s, from c13", "all 5 nodes learned of it"];
-    reads_messages(
-        "version-2/runs/broadcast/20261222T184125.634+0000",
-        "49",
-        way,
-    );
-}
-
-/// The nodes of this run are not named n0, n1 and so on.
-#[test]
-fn messages_of_version_3_can_be_read() {
-    let way = ["8.967 s, from c8", "all 3 nodes learned of it"];
-    reads_messages(
-        "version-3/runs/broadcast/20261223T003345.173+0000",
-        "59",
-        way,
-    );
-}
-
-/// Compares a stored run with itself, and follows a value of the messages in its second part.
-fn reads_messages(run: &str, value: &str, [way, said]: [&str; 2]) {
-    let (version, run) = run.split_once('/').unwrap();
-    let stored = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/stored");
-    let dir = TempDir::new().unwrap();
-    let mut unpack = std::process::Command::new("tar");
-    unpack
-        .arg("-xmzf")
-        .arg(stored.join(version).join("runs.tar.gz"));
-    assert!(
-        unpack
-            .arg(run)
-            .current_dir(&dir)
-            .status()
-            .unwrap()
-            .success()
-    );
-    fs::rename(dir.path().join(run), dir.path().join("run")).unwrap();
-    let run = ComparedRun {
-        name: "stored",
-        dir: &dir.path().join("run"),
-        address: "run/",
-    };
-    let page = page("Two runs", [run, run]).unwrap();
-    fs::write(dir.path().join("index.html"), page).unwrap();
-    let difference = "return await until(() => /^Both/.test(find('.difference').textContent))";
-    // The messages with this value are in the file.
-    let follow = "const said = () => all('.followed output').map((it) => it.value);
-        await until(() => said().every((it) => /learned/.test(it)));
-        return [said()[0], find('.way .said').textContent]";
-    let report = Report(dir);
-    let fragment = format!("#follow-{value}");
-    let visits = [(&report, "", difference), (&report, &fragment, follow)];
-    let Some(results) = run_scripts(&visits) else {
-        return;
-    };
-    assert_eq!(results, [json!(true), json!([said, way])]);
-}
-
 #[test]
 fn the_comparison_fits_a_phone_and_a_desktop() {
     fits(&comparison().0.path().join("index.html"));
 }
 
 #[test]
-fn an_error_names_a_run_of_an_earlier_version() {
+fn an_error_names_a_run_whose_page_has_no_data() {
     let dir = TempDir::new().unwrap();
     fs::write(dir.path().join("index.html"), "<html>").unwrap();
     let side = ComparedRun {
@@ -219,8 +157,5 @@ fn an_error_names_a_run_of_an_earlier_version() {
         address: "",
     };
     let error = page("Two runs", [side, side]).unwrap_err().to_string();
-    assert!(
-        error.starts_with("Monday's run: an earlier version of Glomer wrote this run"),
-        "{error}"
-    );
+    assert_eq!(error, "Monday's run: the page lacks its data");
 }

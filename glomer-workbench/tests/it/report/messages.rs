@@ -415,42 +415,27 @@ fn long() -> Report {
 }
 
 #[test]
-fn the_page_rejects_message_files_of_a_newer_version() {
-    let [report, unmarked] = [long(), long()];
-    let part = report.file("messages/1.js");
-    assert!(part.ends_with("],3)"), "{}", &part[part.len() - 9..]);
-    let write = |report: &Report, part: &str| {
+fn the_page_rejects_message_files_of_another_version() {
+    let reports = ["],4)", "],2)"].map(|end| {
+        let report = long();
+        let part = report.file("messages/1.js").replace("],3)", end);
         std::fs::write(report.0.path().join("messages/1.js"), part).unwrap();
-    };
-    write(&report, &part.replace("],3)", "],4)"));
-    // The format of version 1.
-    write(
-        &unmarked,
-        r#"part(1,[[7,[0,1],[2500,5],null,"lost","{}",0]])"#,
-    );
+        report
+    });
     let script = "const here = () => find('.event').textContent;
-        await until(() => here().includes('event 2,500') || here().includes('newer'));
+        await until(() => here().includes('event 2,500') || here().includes('version'));
         return here().replace(/^.*?(messages.1)/, '$1');";
-    let visits = [&report, &unmarked].map(|report| (report, "#event-2500", script));
+    let visits = reports
+        .each_ref()
+        .map(|report| (report, "#event-2500", script));
     let Some(results) = run_scripts(&visits) else {
         return;
     };
-    let [newer, unmarked] = <[Value; 2]>::try_from(results).unwrap();
-    let newer = newer.as_str().unwrap();
-    assert!(
-        newer.starts_with(
-            "messages/1.js is written by a newer version of Glomer, in version 4 of its format; \
-             this page reads version 3. Put back the folder messages that came with this page."
-        ),
-        "{newer}"
-    );
-    assert!(
-        unmarked.as_str().unwrap().contains("event 2,500"),
-        "{unmarked}"
-    );
+    let refusal = "messages/1.js is written by another version of Glomer. \
+        Put back the folder messages that came with this page.";
+    assert_eq!(results, [refusal, refusal]);
 }
 
-/// Files of earlier versions have sentences instead of kinds.
 #[test]
 fn the_diagram_knows_what_became_of_each_message() {
     let cases = [
@@ -458,12 +443,6 @@ fn the_diagram_knows_what_became_of_each_message() {
         (
             "[2510,9]",
             "partition",
-            "lost",
-            "dropped by a partition 5.00 ms",
-        ),
-        (
-            "[2510,9]",
-            "dropped by a partition",
             "lost",
             "dropped by a partition 5.00 ms",
         ),
@@ -480,22 +459,11 @@ fn the_diagram_knows_what_became_of_each_message() {
             "",
             "still in flight at the end, 5.00 ms",
         ),
-        (
-            "[2510,9]",
-            "in flight when the journal ends,",
-            "",
-            "still in flight at the end, 5",
-        ),
-        (
-            "[2510,9]",
-            "under way when the journal ends,",
-            "",
-            "still in flight at the end, 5",
-        ),
     ];
     let reports = cases.map(|(end, fate, ..)| {
         let end = end.replace('9', "9000000");
-        let part = format!(r#"part(1,[[7,[12,13],[2500,4000000],{end},"{fate}","{{}}",1]])"#);
+        let arrows = format!(r#"[[7,[12,13],[2500,4000000],{end},"{fate}",null,1]]"#);
+        let part = format!("part(1,{},3)", json!([arrows, "{}"]));
         let report = long();
         std::fs::write(report.0.path().join("messages/1.js"), part).unwrap();
         report

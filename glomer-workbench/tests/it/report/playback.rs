@@ -48,7 +48,7 @@ fn a_value_can_be_followed_from_node_to_node() {
                 1
             ]),
             json!([
-                "no message to a node has 99",
+                "no message to a node has the value 99",
                 ["n0", "n1"],
                 ["never", "never"],
                 0
@@ -240,13 +240,7 @@ fn a_message_shows_the_commands_that_change_its_delivery() {
     // Event 8 sends the second message from n0 to n1.
     let command = "glomer test -w broadcast --seed 4711";
     let changed = |change| format!("{command} --what-if {change} -- 'a && b'");
-    assert_eq!(
-        results,
-        [json!([
-            changed("deliver:n0:n1:2"),
-            changed("delay:n0:n1:2:1")
-        ])]
-    );
+    assert_eq!(results, [json!([changed("deliver:n0:n1:2")])]);
 }
 
 #[test]

@@ -30,7 +30,7 @@ async function runScript(address, script) {
     link.click();
     return (await fetch(link.href)).text();
   };
-  await until(() => find(".now").value && (!find("#messages:not([hidden])") || find(".lamport .paper") || /newer/.test(find(".now").value)));
+  await until(() => find(".now").value && (!find("#messages:not([hidden])") || find(".lamport .paper") || /another version/.test(find(".now").value)));
   const result = await script({ page, window, find, all, until, press, seek, saved });
   frame.remove();
   const line = document.createElement("pre");

@@ -87,6 +87,36 @@ fn damaged_files_are_named() {
     assert!(found.contains("messages/1.js"), "{found}");
 }
 
+/// Each page is built anew, so only the loader reads older messages.
+#[test]
+fn messages_of_the_versions_2_and_3_open_whole() {
+    for (version, count, (millis, client, value)) in
+        [(2, 2368, (7162, "c13", 49)), (3, 2534, (8967, "c8", 59))]
+    {
+        let archive = format!(
+            "{}/../tests/stored/version-{version}/runs.tar.gz",
+            env!("CARGO_MANIFEST_DIR")
+        );
+        let dir = tempfile::tempdir().unwrap();
+        let mut unpack = std::process::Command::new("tar");
+        unpack.args(["-xmzf", &archive, "--strip-components=3", "runs"]);
+        assert!(unpack.current_dir(&dir).status().unwrap().success());
+
+        let events = stored_events(&Report(dir));
+        assert_eq!(events.len(), count);
+        // This message is in the file beside the page.
+        let value = format!("\"message\":{value}");
+        let mut with_value = events.iter().filter(|event| event.body.contains(&value));
+        let request = with_value
+            .find(|event| event.kind == EventKind::Recv)
+            .unwrap();
+        assert_eq!(
+            ((request.time + 500_000) / 1_000_000, &*request.src),
+            (millis, client)
+        );
+    }
+}
+
 #[test]
 fn the_name_of_a_run_has_the_offset_of_a_named_time_zone() {
     let home = tempfile::tempdir().unwrap();
