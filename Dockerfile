@@ -1,5 +1,5 @@
 # The glomer command in a container, for systems other than Linux: see docs/how-to/any-language.md.
-FROM rust:1-slim-bookworm AS build
+FROM rust:1.100-slim-bookworm AS build
 COPY . /glomer
 RUN cargo install --locked --path /glomer/glomer-workbench --root /installed
 

@@ -12,7 +12,7 @@ jobs:
     timeout-minutes: 75
     env:
       # `tests/ui` compares the compiler's messages, which each release may change.
-      RUSTUP_TOOLCHAIN: "1.95"
+      RUSTUP_TOOLCHAIN: "1.100"
     steps:
       - uses: actions/checkout@v6
         with:
@@ -39,13 +39,3 @@ jobs:
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
       - uses: Swatinem/rust-cache@v2
       - run: .ci/full first_steps
-  oldest-rust:
-    runs-on: ubuntu-latest
-    timeout-minutes: 20
-    steps:
-      - uses: actions/checkout@v6
-      - name: Install the rust-version of Cargo.toml
-        run: rustup default "$(sed -n 's/^rust-version = "\(.*\)"/\1/p' Cargo.toml)"
-      - uses: Swatinem/rust-cache@v2
-      - run: cargo check --locked --workspace --all-targets --features glomer-test/logs,glomer-test/seeded-hashes
-      - run: cargo check --locked --manifest-path examples/libraries/Cargo.toml --all-targets

@@ -32,6 +32,10 @@ jobs:
             examples/libraries
       - run: cargo install --locked cargo-nextest
         if: matrix.job == 'build_layout'
+      - uses: actions/setup-node@v6
+        if: matrix.job == 'languages'
+        with:
+          node-version: 26
       - run: .ci/full ${{ matrix.job }}
       - uses: actions/upload-artifact@v7
         if: failure()

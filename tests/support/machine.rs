@@ -10,7 +10,6 @@ use glomer_clock::{Error, Program};
 
 /// Returns the folder of the programs that Cargo has built for the running test, such as `target/debug`.
 pub fn built() -> PathBuf {
-    // The depth of the test program depends on Cargo's layout, but each layout has a folder `build` there.
     let test = env::current_exe().unwrap();
     let profile = test
         .ancestors()

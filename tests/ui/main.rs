@@ -14,7 +14,7 @@ use std::io::{self, Write};
 use std::process::Command;
 
 /// The Rust version that wrote the `.stderr` files. `.github/workflows/ci.yml` names it, too.
-const RECORDED_WITH: &str = "1.95";
+const RECORDED_WITH: &str = "1.100";
 
 #[test]
 fn every_mistake_has_a_compiler_error_at_its_place() {

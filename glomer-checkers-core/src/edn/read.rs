@@ -571,7 +571,7 @@ impl<'a> Reader<'a> {
             }
             _ => {}
         }
-        let unsigned = text.strip_prefix(['+', '-']).unwrap_or(text);
+        let unsigned = text.trim_prefix(['+', '-']);
         Ok(match text {
             "nil" => Edn::Nil,
             "true" => Edn::Bool(true),
@@ -596,19 +596,19 @@ fn is_constituent(c: char) -> bool {
 /// Parses a number in Clojure's notation: `42`, `42N`, `0x2a`, `052`, `2r101010`, `1.5`, `1.5M` and
 /// `3/2`.
 fn number(text: &str) -> Option<Edn> {
-    let unsigned = text.strip_prefix(['+', '-']).unwrap_or(text);
+    let unsigned = text.trim_prefix(['+', '-']);
     let sign = if text.starts_with('-') { "-" } else { "" };
     if let Some((digits, radix)) = with_radix(unsigned) {
-        return integer(sign, digits.strip_suffix('N').unwrap_or(digits), radix);
+        return integer(sign, digits.trim_suffix('N'), radix);
     }
-    let digits = unsigned.strip_suffix('N').unwrap_or(unsigned);
+    let digits = unsigned.trim_suffix('N');
     if digits.bytes().all(|b| b.is_ascii_digit()) {
         return integer(sign, digits, 10);
     }
     if let Some((numerator, denominator)) = unsigned.split_once('/') {
         return ratio(sign, numerator, denominator);
     }
-    let float = text.strip_suffix('M').unwrap_or(text);
+    let float = text.trim_suffix('M');
     let plain = float
         .bytes()
         .all(|b| b.is_ascii_digit() || matches!(b, b'.' | b'e' | b'E' | b'+' | b'-'));
@@ -625,7 +625,7 @@ fn with_radix(unsigned: &str) -> Option<(&str, u32)> {
         return (2..=36).contains(&radix).then_some((digits, radix));
     }
     let octal = unsigned.strip_prefix('0')?;
-    let digits = octal.strip_suffix('N').unwrap_or(octal);
+    let digits = octal.trim_suffix('N');
     let is_octal = !digits.is_empty() && digits.bytes().all(|b| b.is_ascii_digit());
     is_octal.then_some((octal, 8))
 }

@@ -32,6 +32,6 @@ pub fn error_in_words(error: &Edn) -> String {
     });
     let text = words.collect::<Vec<String>>().join(": ");
     // Maelstrom's histories give this prefix even to a definite error. The type of an entry has its outcome.
-    let text = text.strip_prefix("indeterminate: ").unwrap_or(&text);
+    let text = text.trim_prefix("indeterminate: ");
     shortened(text.trim_end_matches('.'), MAX_ERROR)
 }

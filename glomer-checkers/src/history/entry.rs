@@ -138,5 +138,5 @@ fn whole(value: &Edn) -> Option<i64> {
 /// Returns a name, without the leading colon that some JSON writers keep.
 pub(super) fn plain_name(value: &Edn) -> Option<&str> {
     let name = value.name()?;
-    Some(name.strip_prefix(':').unwrap_or(name))
+    Some(name.trim_prefix(':'))
 }

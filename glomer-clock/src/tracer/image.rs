@@ -68,11 +68,8 @@ pub(super) fn prepare(pid: Pid, rng: &mut Rng, number: Option<u64>) -> io::Resul
 /// contains its type, value and address.
 fn auxiliary(pid: Pid, stack: u64) -> io::Result<Vec<(u64, u64, u64)>> {
     let bytes = memory::read_to_end(pid, stack, STACK_LIMIT)?;
-    let words = bytes.chunks_exact(8).enumerate();
-    let mut words = words.map(|(index, word)| {
-        let word = word.try_into().map_or(0, u64::from_ne_bytes);
-        (stack + 8 * index as u64, word)
-    });
+    let words = bytes.as_chunks().0.iter().copied().map(u64::from_ne_bytes);
+    let mut words = (stack..).step_by(8).zip(words);
     let arguments = words.next().map_or(0, |(_, count)| count as usize);
     words.nth(arguments);
     words.find(|(_, word)| *word == 0);

@@ -61,7 +61,7 @@ impl ServiceStream {
         // Of the concurrent requests that notice one loss, only the first logs it.
         let go_back = |last: u64| (last >= known).then_some(found);
         let order = Ordering::Relaxed;
-        if self.last_record.fetch_update(order, order, go_back).is_ok() {
+        if self.last_record.try_update(order, order, go_back).is_ok() {
             self.log_gone_back(known, found);
         }
     }

@@ -169,14 +169,13 @@ impl Directory {
         let path = self.path.join(name);
         let file = OpenOptions::new().append(true).create(true).open(&path)?;
         let metadata = file.metadata()?;
-        self.open.push(OpenFile {
+        Ok(self.open.push_mut(OpenFile {
             name: name.to_owned(),
             path,
             file,
             inode: Inode::new(&metadata),
             len: metadata.len(),
-        });
-        Ok(self.open.last_mut().expect("the file was just opened"))
+        }))
     }
 
     /// Checks that the path still leads to the locked folder, and that its open files are unchanged.

@@ -60,7 +60,7 @@ pub fn occurrences(text: &str, marker: &str) -> impl Iterator<Item = usize> {
     let offsets = text.match_indices(marker).map(|(offset, _)| offset);
     offsets.filter(move |offset| {
         let (before, rest) = text.split_at(*offset);
-        let before = before.strip_suffix('.').unwrap_or(before);
+        let before = before.trim_suffix('.');
         !before.ends_with(is_digit) && !rest[marker.len()..].starts_with(is_digit)
     })
 }

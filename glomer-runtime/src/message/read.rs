@@ -136,7 +136,7 @@ pub(crate) fn body_text(line: &str) -> serde_json::Result<&str> {
 pub(super) fn cause(error: &serde_json::Error) -> String {
     let text = error.to_string();
     let position = format!(" at line {} column {}", error.line(), error.column());
-    text.strip_suffix(&position).unwrap_or(&text).to_owned()
+    text.trim_suffix(&position).to_owned()
 }
 
 /// A string, borrowed unless it has escapes.
@@ -267,9 +267,7 @@ fn plain_value<'a>(text: &'a str, name: &str) -> Option<&'a str> {
 
 /// Reads the string of a `type`.
 fn string<E: de::Error>(text: &str) -> Result<Cow<'_, str>, E> {
-    let content = text
-        .strip_prefix('"')
-        .and_then(|text| text.strip_suffix('"'));
+    let content = text.strip_circumfix('"', '"');
     match content.filter(|content| !content.contains('\\')) {
         Some(plain) => Ok(Cow::Borrowed(plain)),
         None => serde_json::from_str(text)
@@ -283,7 +281,7 @@ fn integer<'a, E: de::Error>(text: Option<&'a str>, field: &str) -> Result<Optio
     let Some(text) = text.filter(|text| *text != "null") else {
         return Ok(None);
     };
-    let digits = text.strip_prefix('-').unwrap_or(text);
+    let digits = text.trim_prefix('-');
     if digits.bytes().all(|byte| byte.is_ascii_digit()) {
         Ok(Some(text))
     } else {

@@ -282,8 +282,7 @@ fn run_turns(
 
 /// Reads the value of `GLOMER_PEERS`.
 fn peers(text: &str) -> Result<(), String> {
-    let known = (text == "ready").then_some(());
-    known.ok_or_else(|| {
+    (text == "ready").ok_or_else(|| {
         format!("`{text}` is not a valid value; write `ready` if all nodes can receive messages")
     })
 }

@@ -116,8 +116,7 @@ fn timed_lines(log: &[u8], times: &str) -> Vec<(Option<i64>, String)> {
 
 /// Reads `states(NODE,CHANGES,END,VERSION)`, whose arguments are JSON.
 fn parse_states(script: &str) -> Result<(Vec<StateChange>, Option<i64>), String> {
-    let arguments = script.trim_end().strip_prefix("states(");
-    let arguments = arguments.and_then(|rest| rest.strip_suffix(')'));
+    let arguments = script.trim_end().strip_circumfix("states(", ')');
     let arguments = arguments.ok_or("the file is not a single call of `states`")?;
     let version = arguments
         .rsplit(',')

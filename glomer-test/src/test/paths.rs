@@ -23,15 +23,8 @@ pub(super) fn path_for_test(folder: &str) -> Option<PathBuf> {
     Some(base.join(folder).join(format!("{name}.{test}")))
 }
 
-/// Returns `PROFILE` if `programs` is `PROFILE/deps`, or `PROFILE/build/NAME/HASH/out` as in Cargo's new layout.
+/// Returns `PROFILE` if `programs` is `PROFILE/build/NAME/HASH/out`, where Cargo puts tests.
 fn profile_folder(programs: &Path) -> Option<&Path> {
-    if programs.ends_with("deps") {
-        return programs.parent();
-    }
     let build = programs.ancestors().nth(3)?;
-    if programs.ends_with("out") && build.ends_with("build") {
-        build.parent()
-    } else {
-        None
-    }
+    (build.parent()).filter(|_| programs.ends_with("out") && build.ends_with("build"))
 }

@@ -15,7 +15,7 @@ use glomer_runtime::sim::Latency;
 use glomer_test::internal::case::Case;
 use glomer_test::internal::judge::Ending;
 use glomer_test::internal::judge::Trial;
-use jiff::Zoned;
+use jiff::ZonedDateTime;
 use nix::sys::resource::{UsageWho, getrusage};
 use nix::sys::time::TimeValLike;
 
@@ -113,7 +113,7 @@ fn measure(args: &Args, load: &Load) -> io::Result<(Ending, String)> {
         args: Vec::new(),
     };
     let plan = load.plan(Duration::from_secs(args.time_limit));
-    let dir = RunDir::create(&args.store, "bench", &Zoned::now())?;
+    let dir = RunDir::create(&args.store, "bench", &ZonedDateTime::now())?;
     let mut progress = Progress::new(args.quiet);
     let start = Instant::now();
     let workbench = cpu(UsageWho::RUSAGE_SELF)?;

@@ -59,7 +59,7 @@ pub(super) fn list(root: &Path) -> io::Result<Vec<(PathBuf, Metadata)>> {
         .map(|entry| {
             let entry = entry?;
             let path = entry.path().strip_prefix(root).map_err(io::Error::other)?;
-            Ok((path.to_owned(), entry.metadata()?))
+            Ok((path.to_owned(), metadata(entry.path())?))
         })
         .collect()
 }

@@ -47,14 +47,9 @@ const LANGUAGES: [Language; 7] = [
 fn rust(before: &str, after: &str) -> Option<Report> {
     before.rsplit('\n').next()?.find("thread '")?;
     let mut lines = after.lines();
-    let first = lines.next()?;
-    // Before Rust 1.73, the message came first, in quotes.
-    let (message, place) = match first.strip_prefix('\'') {
-        Some(rest) => rest.rsplit_once("', ").unwrap_or((rest, "")),
-        None => (lines.next().unwrap_or_default(), first.split(": ").next()?),
-    };
-    let place = (!place.is_empty()).then(|| place.trim_end_matches(':').to_owned());
-    Some((place, message.to_owned()))
+    let place = lines.next()?.split(": ").next()?.trim_end_matches(':');
+    let message = lines.next().unwrap_or_default();
+    Some((Some(place.to_owned()), message.to_owned()))
 }
 
 /// ```text
@@ -142,9 +137,7 @@ fn traceback(text: &str) -> Option<Report> {
         rest = next;
     };
     let lines = text.lines().take(TRACEBACK_LINES);
-    let lines: Vec<&str> = lines
-        .map(|line| line.strip_prefix("  | ").unwrap_or(line))
-        .collect();
+    let lines: Vec<&str> = lines.map(|line| line.trim_prefix("  | ")).collect();
 
     let is_foreign = |line: &&str| !line.starts_with(' ');
     let first_foreign = lines.iter().position(is_foreign)?;
@@ -359,10 +352,6 @@ mod tests {
         for (log, expected) in [
             (
                 "\nthread '<unnamed>' (47) panicked at src/a.rs:1:2:\nno key\nnote: run with",
-                "src/a.rs:1:2 no key",
-            ),
-            (
-                "thread 'main' panicked at 'no key', src/a.rs:1:2\n",
                 "src/a.rs:1:2 no key",
             ),
             (

@@ -82,7 +82,7 @@ pub(super) fn tails(dir: &Path, paths: &[(String, String)]) -> io::Result<Vec<Lo
             file.seek(SeekFrom::Start(bytes.saturating_sub(TAIL_BYTES)))?;
             let mut end = Vec::new();
             file.take(TAIL_BYTES).read_to_end(&mut end)?;
-            let end = String::from_utf8_lossy(&strip_ansi_escapes::strip(end)).into_owned();
+            let end = String::from_utf8_lossy_owned(strip_ansi_escapes::strip(end));
             let lines: Vec<&str> = end.lines().collect();
             Some(lines[lines.len().saturating_sub(TAIL_LINES)..].join("\n"))
         } else {

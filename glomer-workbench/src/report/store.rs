@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use glomer_test::internal::stored::folder::{
     NODE_LOGS, SCHEDULE, make_dir, make_empty_dir, read, with_path, write, write_with,
 };
-use jiff::{ToSpan, Zoned};
+use jiff::{ToSpan, ZonedDateTime};
 
 /// Time format for the names of directories, as in Jepsen.
 pub(crate) const NAME: &str = "%Y%m%dT%H%M%S%.3f%z";
@@ -25,7 +25,7 @@ impl RunDir {
     ///
     /// # Errors
     /// If the file system refuses. The error names the file.
-    pub fn create(root: &Path, workload: &str, time: &Zoned) -> io::Result<RunDir> {
+    pub fn create(root: &Path, workload: &str, time: &ZonedDateTime) -> io::Result<RunDir> {
         let parent = root.join(workload);
         make_dir(&parent)?;
         let mut time = time.clone();
@@ -138,7 +138,7 @@ mod tests {
     #[test]
     fn runs_get_directories_of_their_own_and_latest_points_at_the_last() {
         let root = tempfile::tempdir().unwrap();
-        let time: Zoned = "2025-11-22T07:37:00.5+01:00[+01:00]".parse().unwrap();
+        let time: ZonedDateTime = "2025-11-22T07:37:00.5+01:00[+01:00]".parse().unwrap();
         let first = RunDir::create(root.path(), "echo", &time).unwrap();
         let second = RunDir::create(root.path(), "echo", &time).unwrap();
         let name = |dir: &RunDir| dir.path().file_name().unwrap().to_owned();

@@ -135,8 +135,8 @@ pub(crate) fn read(dir: &Path, name: &str) -> io::Result<String> {
 
 /// Reads a file beside the page: `part(NUMBER,[…],VERSION)`.
 fn part(script: &str) -> Result<PartTexts, String> {
-    let content = script.trim_end().strip_prefix("part(");
-    let content = content.and_then(|rest| rest.strip_suffix(')')?.split_once(','));
+    let content = script.trim_end().strip_circumfix("part(", ')');
+    let content = content.and_then(|rest| rest.split_once(','));
     let (_, content) = content.ok_or("it does not call `part`")?;
     let Some(rest) = content.strip_prefix("['") else {
         return serde_json::from_str(content)

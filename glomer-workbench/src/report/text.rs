@@ -49,7 +49,7 @@ pub(super) fn excerpt(value: &impl Display, max_chars: usize) -> String {
     impl Write for Start {
         fn write_str(&mut self, text: &str) -> fmt::Result {
             self.0.push_str(text);
-            (self.0.len() <= self.1).then_some(()).ok_or(fmt::Error)
+            (self.0.len() <= self.1).ok_or(fmt::Error)
         }
     }
 

@@ -17,8 +17,8 @@ use crate::laws::{SEARCH, child};
 /// Time after which a command counts as hung. No command needs more than some seconds.
 const HUNG: &str = "300s";
 
-/// The link to this program. In a folder `deps`, a `Test` stores its run in the sandbox, whatever Cargo's layout is.
-const CHILD: &str = "deps/laws-child";
+/// The link to this program. In a folder `examples`, a `Test` stores its run in the sandbox.
+const CHILD: &str = "examples/laws-child";
 
 /// What a command did.
 #[derive(Debug)]
@@ -66,7 +66,7 @@ impl CaseFolder {
         let mut folder = TempDir::with_prefix_in(format!("laws-{}-", case.seed), parent).unwrap();
         folder.disable_cleanup(stays);
         let path = folder.path();
-        fs::create_dir(path.join("deps")).unwrap();
+        fs::create_dir(path.join("examples")).unwrap();
         fs::hard_link(env::current_exe().unwrap(), path.join(CHILD)).unwrap();
         fs::write(path.join(NODES_FILE), case.nodes.join("\n")).unwrap();
         fs::write(

@@ -328,7 +328,6 @@ fn mistake(documented: &DocumentedCommand, targets: &Targets) -> Option<String> 
                     "URL",
                     "glomer-workbench"
                 ]
-                | ["cargo", "+1.91", "check", ..]
         );
     let unknown = (!known).then(|| {
         "unknown command; add it to RUN_ELSEWHERE in tests/it/manual/readme.rs".to_owned()

@@ -321,7 +321,7 @@ fn to_sentence(text: &str) -> Sentence {
 fn to_value(value: &serde_json::Value) -> Edn {
     match value {
         serde_json::Value::String(text) => {
-            let text = text.strip_prefix(KEY).unwrap_or(text);
+            let text = text.trim_prefix(KEY);
             Edn::parse(text).unwrap_or_else(|_| text.into())
         }
         serde_json::Value::Array(items) => Edn::vector(items.iter().map(to_value)),

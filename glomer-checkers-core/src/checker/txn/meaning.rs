@@ -50,7 +50,7 @@ pub fn meaning(name: &str) -> Option<&'static str> {
     } else {
         (name, 0)
     };
-    let stem = stem.strip_suffix("-item").unwrap_or(stem);
+    let stem = stem.trim_suffix("-item");
     if let Some((_, ways)) = CYCLES.iter().find(|(cycle, _)| *cycle == stem) {
         return Some(ways[way]);
     }

@@ -163,9 +163,7 @@ pub(super) fn matches(given: &str, word: &str) -> bool {
         Some(((first, _), (_, last))) if given.contains(char::is_alphabetic) => (first, last),
         _ => return given == word,
     };
-    let inner = word
-        .strip_prefix(first)
-        .and_then(|rest| rest.strip_suffix(last));
+    let inner = word.strip_circumfix(first, last);
     let mut parts = given[first.len()..given.len() - last.len()].split('*');
     inner
         .and_then(|inner| parts.try_fold(inner, |rest, part| Some(rest.split_once(part)?.1)))

@@ -214,7 +214,7 @@ fn finish_events(pid: Pid, files: &Files, arguments: [u64; 6]) -> io::Result<i64
         epoll::wait(&file.file, spare, Some(&zero))?;
     }
     let mut bytes = vec![0; EVENT_SIZE * events.len()];
-    for (event, bytes) in events.iter().zip(bytes.chunks_exact_mut(EVENT_SIZE)) {
+    for (event, bytes) in events.iter().zip(bytes.as_chunks_mut::<EVENT_SIZE>().0) {
         let flags = event.flags;
         let data = event.data;
         bytes[..4].copy_from_slice(&flags.bits().to_ne_bytes());
@@ -278,7 +278,7 @@ fn read(pid: Pid, at: u64, count: u64) -> io::Result<Vec<u8>> {
 
 /// Returns the entries of `poll`: a file, its events, and the bytes for the result.
 fn entries(bytes: &mut [u8]) -> impl Iterator<Item = (i32, PollFlags, &mut [u8])> {
-    bytes.chunks_exact_mut(8).map(|entry| {
+    bytes.as_chunks_mut::<8>().0.iter_mut().map(|entry| {
         let (about, result) = entry.split_at_mut(6);
         let number = i32::from_ne_bytes([about[0], about[1], about[2], about[3]]);
         let events = PollFlags::from_bits_retain(u16::from_ne_bytes([about[4], about[5]]));

@@ -96,7 +96,7 @@ pub fn parse(line: &[u8]) -> Result<WrittenMessage<'_>, LineError> {
 fn usual(line: &str) -> Option<WrittenMessage<'_>> {
     let (src, rest) = plain_name(line.strip_prefix(r#"{"src":""#)?)?;
     let (dest, rest) = plain_name(rest.strip_prefix(r#"","dest":""#)?)?;
-    let body = rest.strip_prefix(r#"","body":"#)?.strip_suffix('}')?;
+    let body = rest.strip_circumfix(r#"","body":"#, '}')?;
     let is_map = body.starts_with('{') && body.ends_with('}');
     (is_map && serde_json::from_str::<IgnoredAny>(body).is_ok()).then_some(WrittenMessage {
         src: Cow::Borrowed(src),
@@ -299,7 +299,7 @@ impl<'de: 'a, 'a> Deserialize<'de> for AllFields<'a> {
 }
 
 fn is_integer(number: &str) -> bool {
-    let digits = number.strip_prefix('-').unwrap_or(number);
+    let digits = number.trim_prefix('-');
     digits.bytes().all(|byte| byte.is_ascii_digit())
 }
 

@@ -216,10 +216,7 @@ fn check_effect(effect: &Effect, nodes: usize) -> Result<(), String> {
     }
     let within = |number: f64, what: &str, min: f64, max: f64| {
         let error = || format!("{number:?} is not {what}; use a number from {min} to {max}");
-        (min..=max)
-            .contains(&number)
-            .then_some(())
-            .ok_or_else(error)
+        (min..=max).contains(&number).ok_or_else(error)
     };
     let time = |time: Duration| limits::time(time).map(drop);
     match *effect {

@@ -197,7 +197,7 @@ impl Schedule {
         let mut text = Vec::new();
         self.write_json(self.is_shrunk, &mut text)
             .map_err(serde_json::Error::io)?;
-        Ok(String::from_utf8_lossy(&text).into_owned())
+        Ok(String::from_utf8_lossy_owned(text))
     }
 
     /// Writes that JSON a line at a time. `shrunk` marks it as that of a smallest run.

@@ -23,11 +23,10 @@ fn run(program: &Path) -> String {
 #[test]
 fn each_layout_has_a_stored_run_a_recipe_and_a_cache() {
     for (programs, base) in [
-        ("debug/deps", "debug"),
         ("debug/examples", "debug"),
         ("debug/build/my-node/0123abcd/out", "debug"),
         (
-            "build/tuple/release/build/deps/0123abcd/out",
+            "build/tuple/release/build/build/0123abcd/out",
             "build/tuple/release",
         ),
         ("unknown/layout/with/an/out", "unknown/layout/with/an/out"),

@@ -289,14 +289,8 @@ fn filled(manifest: &str, node: &Node, source: &Source, has_alias: bool) -> Stri
     let dependencies = format!("{DEPENDENCIES}{}\n", dependencies.join("\n"));
     let manifest = manifest.replacen(DEPENDENCIES, &dependencies, 1);
     let features = if has_alias { FEATURES } else { "" };
-    // A crate in a workspace may use its lints.
-    let lints = if manifest.contains("[lints]") || node.run.is_none() {
-        ""
-    } else {
-        LINTS
-    };
     let settings = node.run.map_or("", |_| SETTINGS);
-    format!("{manifest}\n[dev-dependencies]\n{test}\n{features}{lints}{settings}")
+    format!("{manifest}\n[dev-dependencies]\n{test}\n{features}{settings}")
 }
 
 /// Returns the error of `cargo new`, without its advice to use options that `glomer new` lacks.
@@ -323,13 +317,6 @@ command = ["dep:glomer-workbench"]
 [[example]]
 name = "glomer"
 required-features = ["command"]
-"#;
-
-/// The part of the manifest without which Rust 1.95 warns at each handler.
-const LINTS: &str = r#"
-[lints.rust]
-# `#[handler]` uses a macro that names this system, and Rust 1.95 does not know it.
-unexpected_cfgs = { level = "warn", check-cfg = ['cfg(target_os, values("qnx"))'] }
 "#;
 
 /// Makes `cargo glomer` run the command with this crate's workload. The command and the node get

@@ -164,7 +164,7 @@ impl Runnable<'_> {
     /// tutorial puts first.
     pub(crate) fn is_named(self, name: &str) -> bool {
         let own = self.target.name.replace('-', "_");
-        own.strip_prefix("maelstrom_").unwrap_or(&own) == name
+        own.trim_prefix("maelstrom_") == name
     }
 }
 

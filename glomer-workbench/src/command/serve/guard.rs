@@ -120,7 +120,7 @@ impl Guard {
         let origins = headers(request, "Origin");
         let is_same_origin = |origin: &str| {
             let rest = origin.strip_prefix("http");
-            let rest = rest.map(|rest| rest.strip_prefix('s').unwrap_or(rest));
+            let rest = rest.map(|rest| rest.trim_prefix('s'));
             rest.and_then(|rest| rest.strip_prefix("://")) == Some(host)
         };
         if !matches!(origins[..], [origin] if is_same_origin(origin)) {

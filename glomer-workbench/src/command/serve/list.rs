@@ -9,7 +9,7 @@ use glomer_checkers_core::internal::counted;
 use glomer_test::internal::judge::ending::{Ending, Reader};
 use glomer_test::internal::stored::folder::SMALLEST;
 use glomer_test::internal::stored::summary::RunSummary;
-use jiff::Zoned;
+use jiff::ZonedDateTime;
 use maud::{Markup, html};
 
 use super::responses::document;
@@ -111,7 +111,7 @@ fn listed(store: &Path, folder: Option<&str>, name: &str) -> Option<ListedRun> {
     } else {
         stored::is_run(&dir).then(|| stored::upgrade::with_failure(RunSummary::read(&dir)))?
     };
-    let named = start(name).map(|time| time.timestamp().into());
+    let named = start(name).and_then(|time| time.timestamp().try_into().ok());
     let workload = summary.workload.as_deref().or(folder);
     Some(ListedRun {
         workload: workload.unwrap_or("test").to_owned(),
@@ -349,6 +349,6 @@ pub(super) fn moment(name: &str) -> String {
 }
 
 /// Reads the time in the name of a directory. Maelstrom writes `Z` for UTC.
-fn start(name: &str) -> Option<Zoned> {
-    Zoned::strptime(NAME, name.replace('Z', "+0000")).ok()
+fn start(name: &str) -> Option<ZonedDateTime> {
+    ZonedDateTime::strptime(NAME, name.replace('Z', "+0000")).ok()
 }

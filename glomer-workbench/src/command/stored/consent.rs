@@ -74,7 +74,7 @@ fn is_listed(entry: &str) -> bool {
 fn read(mut list: &File) -> io::Result<String> {
     let mut bytes = Vec::new();
     list.read_to_end(&mut bytes)?;
-    Ok(String::from_utf8_lossy(&bytes).into_owned())
+    Ok(String::from_utf8_lossy_owned(bytes))
 }
 
 /// Notes that the user named the programs of this case. If the list cannot be written, a later

@@ -17,7 +17,7 @@ use glomer_test::internal::stored::folder::{self, NODE_LOGS, SCHEDULE, SMALLEST}
 use glomer_test::internal::stored::logs::{LOG, TIMES};
 use glomer_test::internal::stored::save::{self, Files};
 use glomer_test::internal::stored::summary::RunSummary;
-use jiff::Zoned;
+use jiff::ZonedDateTime;
 
 use super::job::{Job, Logs};
 use super::output::print_verdict;
@@ -95,7 +95,11 @@ impl Job<'_> {
         if !self.is_stored {
             consent::remember(&self.case);
         }
-        let dir = RunDir::create(&self.output.store, self.workload.name(), &Zoned::now())?;
+        let dir = RunDir::create(
+            &self.output.store,
+            self.workload.name(),
+            &ZonedDateTime::now(),
+        )?;
         folder::mark_unfinished(dir.path())?;
         if let Some(schedule) = self.case.schedule.as_ref()
             && self.case.rules.is_shrunk

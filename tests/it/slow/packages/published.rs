@@ -104,7 +104,7 @@ fn no_dependency_needs_a_newer_rust_than_rust_version() {
     let version = |package: &Value| -> Option<Vec<u32>> {
         let parts = package["rust_version"].as_str()?.split('.');
         let parts = parts.map(|part| part.parse().unwrap());
-        // 1.91 is 1.91.0.
+        // 1.100 is 1.100.0.
         Some(parts.chain([0, 0]).take(3).collect())
     };
     let own = packages

@@ -103,11 +103,8 @@ pub(super) fn record(folder: Folder<'_>, workload: Option<&str>) -> io::Result<R
     if !nodes.is_empty() {
         described.push(("nodes".to_owned(), nodes.len().to_string()));
     }
-    for option in stored.case().options().chunks_exact(2) {
-        described.push((
-            option[0].trim_start_matches('-').to_owned(),
-            option[1].clone(),
-        ));
+    for [option, value] in stored.case().options().as_chunks().0 {
+        described.push((option.trim_start_matches('-').to_owned(), value.clone()));
     }
     let mut run = Run {
         node_errors: logs::link(dir, folder.logs, &nodes)?,
