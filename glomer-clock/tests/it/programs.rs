@@ -31,7 +31,8 @@ fn every_wait_and_every_clock_of_c_is_virtual() {
     let program = build_c("waits");
     let run = repeated(|| command(&program, &[]));
     assert_eq!(code(&run), Some(7), "{run:?}");
-    let (waits, rest) = run.output.split_once("2370: ").expect(&run.output);
+    // The busy loop begins at 2370 ms, and pauses for a new turn when it is 2 ms ahead.
+    let (waits, rest) = run.output.split_once("2372: ").expect(&run.output);
     assert!(
         waits.is_empty(),
         "C keeps its output until the end: {waits}"
