@@ -289,8 +289,11 @@ fn filled(manifest: &str, node: &Node, source: &Source, has_alias: bool) -> Stri
     let dependencies = format!("{DEPENDENCIES}{}\n", dependencies.join("\n"));
     let manifest = manifest.replacen(DEPENDENCIES, &dependencies, 1);
     let features = if has_alias { FEATURES } else { "" };
+    // A crate in a workspace may use its lints.
+    let has_lints = manifest.contains("[lints]");
+    let lints = if has_lints { "" } else { LINTS };
     let settings = node.run.map_or("", |_| SETTINGS);
-    format!("{manifest}\n[dev-dependencies]\n{test}\n{features}{settings}")
+    format!("{manifest}\n[dev-dependencies]\n{test}\n{features}{lints}{settings}")
 }
 
 /// Returns the error of `cargo new`, without its advice to use options that `glomer new` lacks.
@@ -317,6 +320,13 @@ command = ["dep:glomer-workbench"]
 [[example]]
 name = "glomer"
 required-features = ["command"]
+"#;
+
+/// The part of the manifest without which Cargo warns in a new crate.
+const LINTS: &str = r#"
+[lints.cargo]
+# Some dependencies are only for other targets, or for the handlers that you will write.
+unused_dependencies = "allow"
 "#;
 
 /// Makes `cargo glomer` run the command with this crate's workload. The command and the node get
