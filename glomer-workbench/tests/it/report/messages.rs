@@ -631,7 +631,8 @@ mod slow {
         let script = "find('.reason a[href^=\"#event\"]').click();
         await until(() => /event 0/.test(find('.now').value) && find('.lamport .here'));
         const marked = ['.lamport .cited', '.timeline .marks .cited'].map((it) => all(it).length);
-        return [window.location.hash, ...marked, JSON.parse(find('.event pre').textContent)];";
+        await until(() => window.location.hash === '#moment-0');
+        return [...marked, JSON.parse(find('.event pre').textContent)];";
         visits.push((&lost, "", script));
         // Long bodies make the files of messages shorter, and the search says which bodies are
         // truncated.
@@ -685,6 +686,6 @@ mod slow {
         let whole = "events 0 to 40 of 41";
         assert_eq!(heavy, json!([found, 100_040, 530, whole]));
         let hostile: Value = serde_json::from_str(HOSTILE).unwrap();
-        assert_eq!(reason, json!(["#event-0", 1, 1, hostile]));
+        assert_eq!(reason, json!([1, 1, hostile]));
     }
 }
