@@ -53,7 +53,7 @@ fn main() {
                     }
                 });
                 let mut ticks = interval(PERIOD);
-                for number in 1.. {
+                for number in 1..=u64::MAX {
                     ticks.tick().await;
                     let r#type: &str = "chat";
                     let line: Vec<u8> = serde_json::to_vec(&Chat { r#type, number }).unwrap();

@@ -34,7 +34,7 @@ async fn chat(node: usize) -> turmoil::Result {
         }
     });
     let mut ticks = tokio::time::interval(PERIOD);
-    for number in 1.. {
+    for number in 1..=u64::MAX {
         ticks.tick().await;
         let r#type: &str = "chat";
         let line: Vec<u8> = serde_json::to_vec(&Chat { r#type, number })?;

@@ -98,6 +98,7 @@ pub(crate) struct Peer {
 type RpcResult<T, E = RaftError<u64>> = Result<T, RPCError<u64, EmptyNode, E>>;
 
 impl Peer {
+    #[expect(clippy::result_large_err, reason = "openraft defines the error")]
     async fn rpc<T: DeserializeOwned>(&self, kind: &str, request: impl Serialize) -> RpcResult<T> {
         let reply = self.network.call(self.id, kind, request).await;
         let reply = reply.map_err(|error| Unreachable::new(&error))?;
