@@ -3,8 +3,9 @@
 
 use std::process::Command;
 
+/// Shrinks, because *Why* names a crash and its unsynced writes only if the failure needs them.
 const SEARCH: &str = "test -w g-set --node-count 1 --clock virtual --traced --time-limit 3 --seed 0 --runs 200 \
-    --nemesis kill,power-loss --until-failure --no-shrink";
+    --nemesis kill,power-loss --until-failure --shrink-limit 120";
 
 /// Returns the exit code and the output of a search.
 fn search(engine: &str, setting: &str) -> (Option<i32>, String) {
