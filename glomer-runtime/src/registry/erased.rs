@@ -23,7 +23,7 @@ pub(crate) struct StateType {
 }
 
 impl StateType {
-    pub(crate) fn of<S: 'static>() -> StateType {
+    pub(crate) fn of<S: ?Sized + 'static>() -> StateType {
         StateType {
             id: TypeId::of::<S>(),
             name: type_name::<S>(),

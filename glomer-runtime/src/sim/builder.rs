@@ -132,7 +132,7 @@ impl<S> Builder<S> {
     /// `check` gets a memory for the whole run, which starts with its default value, and the node
     /// after its turn. Nodes with another state type than that of the [`Turn`] are not checked. If no
     /// node has that type, [`start`](Builder::start) panics.
-    pub fn always<M: Default + 'static, T: 'static>(
+    pub fn always<M: Default + 'static, T: super::CheckedState + ?Sized>(
         mut self,
         check: impl Fn(&mut M, &Turn<'_, T>) + 'static,
     ) -> Self {

@@ -10,10 +10,30 @@ use crate::hooks::Trigger;
 use crate::registry::StateType;
 use crate::sim::host::HostExt;
 
+/// The state that an invariant takes: the state type of one role, or `dyn Any` for the nodes of all roles.
+///
+/// With `dyn Any`, `downcast_ref` returns the state of a role.
+pub trait CheckedState: 'static {
+    #[doc(hidden)]
+    fn from_any(state: &dyn Any) -> Option<&Self>;
+}
+
+impl<S: 'static> CheckedState for S {
+    fn from_any(state: &dyn Any) -> Option<&S> {
+        state.downcast_ref()
+    }
+}
+
+impl CheckedState for dyn Any {
+    fn from_any(state: &dyn Any) -> Option<&dyn Any> {
+        Some(state)
+    }
+}
+
 /// A node in its turn, after it handled a message or ran a timer, or at the end of the turn. See
 /// [`Builder::always`](super::Builder::always).
 #[non_exhaustive]
-pub struct Turn<'a, S> {
+pub struct Turn<'a, S: ?Sized> {
     /// The name of the node.
     pub node: &'a str,
     /// The time since the start of the cluster.
@@ -26,7 +46,7 @@ pub struct Turn<'a, S> {
     host: &'a Host,
 }
 
-impl<S: fmt::Debug> fmt::Debug for Turn<'_, S> {
+impl<S: fmt::Debug + ?Sized> fmt::Debug for Turn<'_, S> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Turn")
             .field("node", &self.node)
@@ -36,20 +56,20 @@ impl<S: fmt::Debug> fmt::Debug for Turn<'_, S> {
     }
 }
 
-impl<S: 'static> Turn<'_, S> {
+impl<S: CheckedState + ?Sized> Turn<'_, S> {
     /// Names a case that a search must reach at least once, like
     /// [`Context::sometimes`](crate::Context::sometimes). In a `Cluster`, the call does nothing.
     pub fn sometimes(&self, case: &'static str, is_reached: bool) {
         self.host.cases.note(case, is_reached);
     }
 
-    /// Passes the state of each running node to `look`, with the name of the node, in the order of
+    /// Passes the state of each running node of the [type `S`](CheckedState) to `look`, with the name of the node, in the order of
     /// the nodes. This node is among them. A crash may undo the states of the others, whatever
     /// [`is_durable`](Turn::is_durable) says.
     pub fn each_state(&self, mut look: impl FnMut(&str, &S)) {
         for (index, name) in self.host.names().iter().enumerate() {
             self.host.look_at(index, &mut |state| {
-                if let Some(state) = state.downcast_ref() {
+                if let Some(state) = S::from_any(state) {
                     look(name, state);
                 }
             });
@@ -96,14 +116,14 @@ pub struct Violation {
 impl Invariant {
     /// Creates an invariant for the nodes with the state type `S`. `check` panics if the invariant
     /// does not hold. It gets a memory that lasts as long as the run.
-    pub fn new<M: Default + 'static, S: 'static>(
+    pub fn new<M: Default + 'static, S: CheckedState + ?Sized>(
         check: impl Fn(&mut M, &Turn<'_, S>) + 'static,
     ) -> Invariant {
         let mut memory = M::default();
         let check = move |host: &Host, now: Duration, node: usize| {
             let mut is_checked = false;
             let mut look = |state: &dyn Any| {
-                if let Some(state) = state.downcast_ref() {
+                if let Some(state) = S::from_any(state) {
                     let turn = Turn {
                         node: &host.names()[node],
                         now,
@@ -129,7 +149,9 @@ impl Invariant {
     /// Creates a check of the nodes with the state type `S`, which runs once, at
     /// the end of a run. `check` gets the states of the running nodes by their names, and
     /// panics if something is wrong.
-    pub fn eventually<S: 'static>(check: impl Fn(&BTreeMap<&str, &S>) + 'static) -> Invariant {
+    pub fn eventually<S: CheckedState + ?Sized>(
+        check: impl Fn(&BTreeMap<&str, &S>) + 'static,
+    ) -> Invariant {
         let check = move |host: &Host, _: Duration, _: usize| {
             let mut is_checked = false;
             with_states(host, &[], 0, &mut |states| {
@@ -171,7 +193,7 @@ type NamedStates<'a, S> = [(&'a str, &'a S)];
 
 /// Passes all states of the type `S` to `look`: the `earlier` ones, and those from node `next` on. A node
 /// lends its state only during a call, so the function calls itself inside that call.
-fn with_states<S: 'static>(
+fn with_states<S: CheckedState + ?Sized>(
     host: &Host,
     earlier: &NamedStates<'_, S>,
     next: usize,
@@ -182,7 +204,7 @@ fn with_states<S: 'static>(
     };
     let mut has_state = false;
     host.look_at(next, &mut |state| {
-        if let Some(state) = state.downcast_ref() {
+        if let Some(state) = S::from_any(state) {
             has_state = true;
             with_states(
                 host,

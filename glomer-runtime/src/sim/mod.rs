@@ -296,7 +296,7 @@ pub use cluster::Cluster;
 pub use crash::{Crash, CrashCause, NodeStep};
 pub use disk::Health;
 pub use history::{Operation, Pending};
-pub use invariant::{Invariant, Turn};
+pub use invariant::{CheckedState, Invariant, Turn};
 pub use journal::{Entry, EntryKind, Journal};
 pub use latency::Latency;
 pub use network::{Delivery, Held};

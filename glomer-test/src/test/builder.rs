@@ -10,7 +10,7 @@ use glomer_engine::faults::schedule::Schedule;
 use glomer_engine::faults::{Faults, LinkKind};
 use glomer_engine::internal::AnyWorkload;
 use glomer_engine::workloads::{Topology, Workload};
-use glomer_runtime::sim::{Delivery, Invariant, Latency, Turn};
+use glomer_runtime::sim::{CheckedState, Delivery, Invariant, Latency, Turn};
 
 use super::Test;
 use super::Tested;
@@ -296,7 +296,7 @@ impl Test {
     ///     .assert_valid();
     /// ```
     #[doc(alias = "invariant")]
-    pub fn always<M: Default + 'static, S: 'static>(
+    pub fn always<M: Default + 'static, S: CheckedState + ?Sized>(
         mut self,
         check: impl Fn(&mut M, &Turn<'_, S>) + Send + Sync + 'static,
     ) -> Test {

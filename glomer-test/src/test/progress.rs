@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use glomer_checkers_core::checker::Availability;
-use glomer_runtime::sim::Invariant;
+use glomer_runtime::sim::{CheckedState, Invariant};
 
 use super::Test;
 
@@ -46,7 +46,7 @@ impl Test {
     /// operations.
     ///
     /// `check` gets the states of the running nodes by their names, and panics if something is wrong. If no
-    /// node has the state type `S`, the test fails.
+    /// node has the state type `S`, the test fails. With [`dyn Any`](CheckedState), it gets the states of all roles.
     ///
     /// Shrinking keeps all nodes for this check, but may shorten the run. So the check must not depend on the
     /// time limit.
@@ -71,7 +71,7 @@ impl Test {
     ///     .run::<Raft>()
     ///     .assert_valid();
     /// ```
-    pub fn eventually<S: 'static>(
+    pub fn eventually<S: CheckedState + ?Sized>(
         mut self,
         check: impl Fn(&BTreeMap<&str, &S>) + Send + Sync + 'static,
     ) -> Test {

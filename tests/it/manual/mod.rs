@@ -10,4 +10,5 @@ mod model;
 mod public_names;
 mod readme;
 mod reference;
+mod roles;
 mod workloads;
