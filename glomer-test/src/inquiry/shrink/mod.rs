@@ -66,7 +66,13 @@ fn shrink<'a, T: Send>(
     loop {
         let runs_before = budget.runs();
         best.reduce(budget, slice);
-        if best.redraw(budget, slice.min(worthwhile_work(&best, budget))) {
+        // What the long original has cost is no reason to leave a run hard to read.
+        let work = if best.size() > READABLE_SIZE {
+            slice
+        } else {
+            slice.min(worthwhile_work(&best, budget))
+        };
+        if best.redraw(budget, work) {
             best.reduce(budget, slice);
         }
 

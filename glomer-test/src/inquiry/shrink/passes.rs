@@ -17,8 +17,9 @@ use crate::inquiry::budget::{Budget, Tried};
 const FEW_NODES: [usize; 3] = [2, 3, 5];
 /// Number of operations and faults up to which each removal is tried with other seeds.
 const SMALL_SIZE: usize = 15;
-/// Number of seeds with which such a removal must pass before it counts as passing.
-const REDRAWS: u64 = 8;
+/// The least and the most seeds with which such a removal must pass before it counts as passing.
+const MIN_REDRAWS: u64 = 8;
+const MAX_REDRAWS: u64 = 64;
 /// The shortest prefix that is tried has the length of the run, halved this many times, or more often if it would still
 /// be large.
 const HALVINGS: u32 = 6;
@@ -115,7 +116,9 @@ impl<'a, T: Send> Shrinker<'a, T> {
         }
         let before = self.schedule().clone();
         budget.allow(work);
-        self.seeds = REDRAWS;
+        // Delta debugging tries about two removals for each operation and fault.
+        let work_of_seed = 2 * self.size() as u64 * self.smallest.work;
+        self.seeds = (work / work_of_seed.max(1)).clamp(MIN_REDRAWS, MAX_REDRAWS);
         self.leave_out_all(budget);
         self.seeds = 1;
         *self.schedule() != before
