@@ -1,5 +1,6 @@
 //! `glomer shrink`: searches for the smallest run that fails in the same way as a stored one.
 
+use std::fs::{File, TryLockError};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -69,6 +70,7 @@ pub struct Args {
 pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     let dir = &without_links(&args.dir);
     stored::require_folder(dir, "shrink")?;
+    let _lock = lock(dir);
     folder::require_finished(dir)?;
     let summary = RunSummary::read(dir);
     if stored::is_run(dir) && summary.case.is_none() && !dir.join(SCHEDULE).exists() {
@@ -242,6 +244,18 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     Ok(report.ending().exit_code())
 }
 
+/// Waits until no other command shrinks the run in `dir`. Returns `None` if its file system has no locks.
+fn lock(dir: &Path) -> Option<File> {
+    let folder = File::open(dir).ok()?;
+    if let Err(TryLockError::WouldBlock) = folder.try_lock() {
+        print_error(&format!(
+            "Waiting for another `glomer shrink` of {}.",
+            dir.display()
+        ));
+    }
+    folder.lock().is_ok().then_some(folder)
+}
+
 /// Says which file a recorded relative path means, because the run may have started in another directory.
 fn note_relative_program(case: &Case) -> io::Result<()> {
     let recorded = consent::path_of_program(case).map(Path::new);
@@ -321,6 +335,7 @@ fn set_aside(dir: &Path) -> io::Result<PathBuf> {
     let free = names
         .find(|path| path.symlink_metadata().is_err())
         .expect("a name is free");
+    let _lock = lock(&dir.join(SMALLEST));
     std::fs::rename(dir.join(SMALLEST), &free).map_err(folder::with_path(&free))?;
     Ok(free)
 }

@@ -1,6 +1,8 @@
 //! The work that shrinking takes.
 
 use std::fs;
+use std::io::{BufRead, BufReader};
+use std::process::Stdio;
 
 use glomer_test_support::{Sandbox, with_clock_protocol};
 use serde_json::Value;
@@ -189,4 +191,31 @@ fn an_interrupted_shrink_keeps_its_trail() {
         assert!(!is_shrunk || text.contains("was interrupted"), "{text}");
         assert_eq!(trails(&sandbox, file), 1, "{text}");
     }
+}
+
+#[test]
+fn a_second_shrink_of_a_run_waits_for_the_first() {
+    let sandbox = Sandbox::new(GLOMER);
+    sandbox.script(&with_clock_protocol(STORES_NOTHING));
+    let test = "test -w txn-rw-register --bin node.py --node-count 1 --time-limit 1 --clock virtual --seed 1 --no-shrink";
+    assert_eq!(sandbox.glomer(test).0, Some(1));
+
+    let run = sandbox.path("store/latest");
+    let first = fs::File::open(&run).unwrap();
+    first.lock().unwrap();
+    let mut second = sandbox
+        .command(&["shrink", "store/latest"])
+        .stdout(Stdio::null())
+        .stderr(Stdio::piped())
+        .spawn()
+        .unwrap();
+    let mut lines = BufReader::new(second.stderr.take().unwrap()).lines();
+    let line = lines.next().unwrap().unwrap();
+    assert!(line.starts_with("Waiting for another"), "{line}");
+    assert!(!run.join("smallest").exists());
+
+    drop(first);
+    lines.for_each(drop);
+    assert_eq!(second.wait().unwrap().code(), Some(1));
+    assert!(run.join("smallest/run.json").exists());
 }
