@@ -104,6 +104,7 @@ impl Engine {
             let kind = foreign.as_deref().or(kind.as_deref()).unwrap_or_default();
             self.network.send_as(now, src, dest, kind, body.clone())
         };
+        self.uses_services |= self.network.role(dest) == Role::Service;
         self.allowance.add_in_flight(&body);
         self.record(now, EventKind::Send, id, src, dest, &body);
         let event = Event::Sent {

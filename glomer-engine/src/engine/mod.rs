@@ -74,6 +74,7 @@ use self::watch::Watch;
 use self::watch::phase_length::PhaseLength;
 use self::watch::unread::UnreadNodes;
 use crate::drivers::run::Run;
+use crate::faults::period::FaultPeriod;
 use crate::faults::plan::Plan;
 use crate::faults::schedule::{FinalCrash, Schedule};
 use crate::faults::{Duplicate, Fault, LinkKind, Loss, Nemesis};
@@ -109,6 +110,7 @@ pub struct Engine {
     nodes: Vec<NodeState>,
     inboxes: Inboxes,
     services: Services,
+    uses_services: bool,
     prompt_messages: PromptMessages,
     watch: Watch,
     allowance: Allowance,
@@ -213,6 +215,7 @@ impl Engine {
             inboxes: Inboxes::new(count),
             startup: Startup::new(count),
             services,
+            uses_services: false,
             workload: plan.workload.start(&plan.setting),
             threads: Threads::new(concurrency),
             cast: plan.setting.cast(),
@@ -348,6 +351,11 @@ impl Engine {
     pub fn stop(&mut self, mut problem: Problem) {
         if self.problem.is_none() {
             self.add_set_up(&mut problem);
+            if problem.is_of_memory() {
+                problem.excess = self
+                    .watch
+                    .describe_excess(&self.network, self.allowance.is_flood(self.network.sent()));
+            }
             self.lacks_final_phase =
                 self.workload.has_final_phase() && !self.check_final_phase_ended(&problem);
             self.problem = Some(problem);
@@ -362,6 +370,12 @@ impl Engine {
 
     /// Checks the operations, unless that has happened, and returns what the engine has recorded.
     pub fn finish(mut self) -> Run {
+        if !self.uses_services {
+            self.journal
+                .faults_mut()
+                .iter_mut()
+                .for_each(FaultPeriod::omit_services);
+        }
         let left = (0..self.threads.count()).filter_map(|thread| {
             let invoked = self.operations.get(thread)?.invoked();
             Some((thread, self.threads.process(thread), invoked))

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use glomer_checkers_core::edn::Edn;
+use glomer_runtime::driver::is_service;
 use serde::{Deserialize, Serialize};
 
 /// A fault, from the operation that began it to the one that ended it. Times are in ns, as in the history.
@@ -144,6 +145,17 @@ impl FaultPeriod {
             }
             _ => false,
         })
+    }
+
+    /// Removes the links to and from services, which only confuse the reader of a run that used none.
+    pub(crate) fn omit_services(&mut self) {
+        self.changes.retain_mut(|change| {
+            let Change::Cut(node, senders) = change else {
+                return true;
+            };
+            senders.retain(|sender| !is_service(sender));
+            !is_service(node) && !senders.is_empty()
+        });
     }
 
     /// Returns whether the fault killed this node, with or without its disk.

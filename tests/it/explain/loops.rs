@@ -444,3 +444,38 @@ mod slow {
         assert!(total < 200_000, "{total}");
     }
 }
+
+/// Passes each value around for ever, and reads return far more than was written.
+const KEEPS_COPIES: &str = r#"
+copies = 0
+for line in sys.stdin:
+    request = json.loads(line)
+    body, me = request["body"], request["dest"]
+    send = lambda dest, body: print(json.dumps({"src": me, "dest": dest, "body": body}), flush=True)
+    if body["type"] == "broadcast" and "loops" in sys.argv:
+        copies += 1
+        send("n1" if me == "n0" else "n0", {"type": "broadcast", "message": body["message"]})
+    if "msg_id" in body:
+        reply = {"type": body["type"] + "_ok", "in_reply_to": body["msg_id"]}
+        if body["type"] == "read":
+            reply["messages"] = [0] * (300_000 if copies > 200 or "loops" not in sys.argv else 0)
+        send(request["src"], reply)
+"#;
+
+#[test]
+fn a_loop_comes_before_the_limit_of_memory_that_ends_its_run() {
+    let names_loop = |mode: &str| {
+        let sandbox = Sandbox::new(GLOMER);
+        sandbox.script(&with_clock_protocol(KEEPS_COPIES));
+        let test = "test -w broadcast --bin node.py --clock virtual --node-count 2 --rate 10 --time-limit 5 \
+                    --latency 1 --seed 1";
+        let (code, text) = sandbox.glomer(&format!("{test} -- {mode}"));
+        let text = glomer_test_support::in_one_line(&text);
+        assert!(
+            code == Some(255) && text.contains("exceed their limit"),
+            "{text}"
+        );
+        text.contains("Why: a message loop was under way, each copy causing the next: `broadcast` between n0 and n1")
+    };
+    assert_eq!(["loops", "plain"].map(names_loop), [true, false]);
+}

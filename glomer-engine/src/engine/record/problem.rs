@@ -27,6 +27,8 @@ pub struct Problem {
     pub stderr: Vec<String>,
     /// Path to the whole log.
     pub log: Option<String>,
+    /// The message loop or the flood that was under way, in words. It comes first, since it may have filled the memory.
+    pub(crate) excess: Option<String>,
 }
 
 /// The kinds of problems.
@@ -302,6 +304,19 @@ impl Problem {
         )
     }
 
+    /// Returns whether messages, or what nodes made of them, exceeded a limit of memory.
+    pub(crate) fn is_of_memory(&self) -> bool {
+        match self.kind {
+            ProblemKind::Limit { limit, .. } => {
+                !matches!(limit, Limit::Work | Limit::Phase | Limit::Notes)
+            }
+            ProblemKind::Flood { .. }
+            | ProblemKind::NotReading { .. }
+            | ProblemKind::LargeHistory { .. } => true,
+            _ => false,
+        }
+    }
+
     /// Creates a problem with a node.
     #[doc(hidden)]
     pub fn of(node: &str, kind: ProblemKind) -> Problem {
@@ -310,6 +325,7 @@ impl Problem {
             kind,
             stderr: Vec::new(),
             log: None,
+            excess: None,
         }
     }
 
@@ -355,6 +371,7 @@ impl Problem {
             kind,
             stderr: Vec::new(),
             log: None,
+            excess: None,
         }
     }
 
@@ -441,6 +458,7 @@ impl Problem {
             kind: ProblemKind::stored(text("type"), text("text")),
             stderr: lines.map(str::to_owned).collect(),
             log: None,
+            excess: None,
         }
     }
 
@@ -476,6 +494,13 @@ impl Problem {
 
     /// Describes the problem in one line. The further paragraphs of an invariant's message follow it.
     pub fn headline(&self) -> String {
+        match &self.excess {
+            Some(excess) => format!("{excess}. Then {}", self.own_headline()),
+            None => self.own_headline(),
+        }
+    }
+
+    fn own_headline(&self) -> String {
         let node = self.node.as_deref().unwrap_or("?");
         match &self.kind {
             ProblemKind::Limit { headline, .. }
@@ -640,7 +665,7 @@ impl Problem {
             ProblemKind::StandsStill { .. } => Some(
                 "Set a latency for messages, or let the nodes pause before they repeat a message.",
             ),
-            ProblemKind::Flood { .. } => {
+            ProblemKind::Flood { .. } if self.excess.is_none() => {
                 Some("Send large data in pieces, each after the reply to the one before.")
             }
             ProblemKind::Storm { .. } => Some(

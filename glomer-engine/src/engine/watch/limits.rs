@@ -25,6 +25,9 @@ const REPLY_FACTOR: usize = 4;
 /// Memory for the parts of replies beyond that, in bytes.
 const LARGE_REPLIES: usize = 32 << 20;
 
+/// Twice what an acknowledged broadcast from each of 25 nodes to all others takes.
+const FLOOD_PER_REQUEST: u64 = 2_500;
+
 /// Returns the limit for the messages in flight of a cluster, in bytes. Drivers have it for their pipes.
 pub fn memory_limit(nodes: usize) -> usize {
     PER_NODE.saturating_mul(nodes.max(FEWEST_NODES))
@@ -57,6 +60,11 @@ impl Allowance {
     pub(crate) fn add_request(&mut self, body: &str) {
         self.requests += 1;
         self.request_bytes += parsed_size(body);
+    }
+
+    /// Returns whether so many messages are a flood: far more than the requests of clients explain.
+    pub(crate) fn is_flood(&self, messages: u64) -> bool {
+        messages > FLOOD_PER_REQUEST * (self.requests as u64 + 1)
     }
 
     /// Counts a reply to a client. Returns the problem if the reply exceeds the limit.

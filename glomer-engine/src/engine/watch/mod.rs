@@ -27,7 +27,7 @@ use glomer_runtime::sim::{Address, Network, Passage, Role};
 
 use self::loops::{Loop, Loops};
 use self::storm::{Excess, MessageCount};
-use self::traffic::{Frequent, Sent, Traffic};
+use self::traffic::{Frequent, LOOP_ADVICE, Sent, Traffic};
 use crate::engine::record::problem::{Limit, ProblemKind};
 use crate::engine::record::shortcuts::Shortcuts;
 use crate::workloads::text::excerpt;
@@ -231,6 +231,25 @@ impl Watch {
     /// Returns the most frequent type among the last messages.
     pub(crate) fn most_frequent<T>(&self, network: &Network<T>) -> Option<Frequent> {
         self.traffic.most_frequent(network, |_, _| true)
+    }
+
+    /// Describes the message loop among the last messages, or else their flood, if the network `is_flooded`.
+    pub(crate) fn describe_excess<T>(
+        &self,
+        network: &Network<T>,
+        is_flooded: bool,
+    ) -> Option<String> {
+        let excess = match self.most_frequent_in_loops(network) {
+            Some(message) => {
+                format!("a message loop was under way, each copy causing the next: {message}")
+            }
+            None if is_flooded => format!(
+                "messages flooded the network: {}",
+                self.most_frequent(network)?
+            ),
+            None => return None,
+        };
+        Some(format!("{excess}. {LOOP_ADVICE}"))
     }
 
     /// Returns the most frequent type among those of the last messages that are looping.
