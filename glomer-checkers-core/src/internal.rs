@@ -9,7 +9,7 @@ pub use crate::edn::read::Items;
 pub use crate::history::excerpt::{Excerpt, error_in_words};
 pub use crate::history::typed::cast::{Cast, SENT_TO, TypedHistoryExt};
 pub use crate::line_limit::LineLimit;
-pub use crate::verdict::internal::{Prominence, ReasonExt, Sentence, Subject, VerdictExt};
+pub use crate::verdict::internal::{Prominence, ReasonExt, Sentence, Subject, Topic, VerdictExt};
 pub use crate::verdict::phrase::{Form, Part, Phrase};
 pub use crate::words::*;
 

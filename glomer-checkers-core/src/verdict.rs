@@ -10,7 +10,9 @@ use std::fmt;
 use std::panic::Location;
 use std::time::Duration;
 
-use self::internal::{Prominence, ReasonExt, Subject};
+use serde::Serialize;
+
+use self::internal::{Prominence, ReasonExt, Subject, Topic};
 use crate::edn::Edn;
 use crate::history::History;
 use crate::verdict::phrase::{Part, Phrase, aside, phrase};
@@ -98,6 +100,7 @@ pub struct Reason {
     operations: Vec<usize>,
     messages: Vec<u64>,
     nodes: Vec<String>,
+    topics: Vec<Topic>,
     /// The keys that the evidence rests on, if its operations may use others, too.
     keys: Vec<Edn>,
     /// The written value that the evidence names, if its operations wrote others to the same key.
@@ -159,6 +162,7 @@ impl Reason {
             operations: Vec::new(),
             messages: Vec::new(),
             nodes: Vec::new(),
+            topics: Vec::new(),
             keys: Vec::new(),
             written: None,
             missing: None,
@@ -193,6 +197,24 @@ impl Reason {
             phrase = phrase!("{} ({})", phrase, Phrase::join(unnamed, ", ", ", "));
         }
         self.with_line(phrase!("{}{}", phrase, &sentences[end..]), cited)
+    }
+
+    /// Names the thing that is wrong, by a field of its messages and the value there: `.about("id", 14)`.
+    ///
+    /// The failure of a run then shows the messages with that field and value at any depth, their requests and
+    /// replies, and the turns that handled or sent one. Each further call adds the messages of another thing.
+    ///
+    /// # Panics
+    /// If the value has no form in JSON.
+    #[must_use]
+    #[track_caller]
+    pub fn about(mut self, field: &str, value: impl Serialize) -> Reason {
+        let json = serde_json::to_string(&value).and_then(|json| Edn::from_json(&json));
+        self.topics.push(Topic {
+            field: field.to_owned(),
+            value: json.expect("the value of `about` must serialize to JSON, as in a message"),
+        });
+        self
     }
 
     /// Adds a line of evidence, and cites the operations that it names.

@@ -27,6 +27,10 @@ pub mod judge {
     pub use crate::judge::*;
 }
 
+pub mod log_files {
+    pub use crate::log_files::*;
+}
+
 pub mod report {
     pub use crate::report::*;
 }

@@ -86,6 +86,7 @@ mod inquiry;
 #[doc(hidden)]
 pub mod internal;
 mod judge;
+mod log_files;
 mod printable;
 pub mod record;
 pub mod replica;

@@ -161,7 +161,8 @@ impl Workload for Locks {
             verdict = verdict.because(explain(history, &granted, earlier, later, others));
         }
         again.iter().fold(verdict, |verdict, ((lock, _), them)| {
-            let reason = Reason::new(format!("lock {lock} was given twice with the same token"));
+            let reason = Reason::new(format!("lock {lock} was given twice with the same token"))
+                .about("lock", lock);
             verdict.because(them.iter().fold(reason, |reason, operation| {
                 reason.because(
                     grant(history, operation, "a client"),
@@ -247,7 +248,8 @@ fn explain(
     let lock = late.lock;
     let mut reason = Reason::new(format!(
         "a write of lock {lock} was accepted after one of a later holder"
-    ));
+    ))
+    .about("lock", lock);
     for token in [late.token, later.token] {
         for holder in granted.get(&(lock, token)).into_iter().flatten() {
             let text = grant(history, holder, &format!("the holder of token {token}"));

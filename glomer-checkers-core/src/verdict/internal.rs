@@ -32,6 +32,15 @@ impl Subject {
     }
 }
 
+/// A field of messages and its value, which name the thing that a [`Reason`] is [about](Reason::about).
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Topic {
+    /// The name of the field.
+    pub field: String,
+    /// The value.
+    pub value: Edn,
+}
+
 /// A line of a [`Reason`], with its subjects. The main subject comes first.
 pub type Sentence = (String, Vec<Subject>);
 
@@ -68,7 +77,10 @@ pub trait ReasonExt {
 
     /// Adds subjects to the last line.
     #[must_use]
-    fn about(self, subjects: impl IntoIterator<Item = Subject>) -> Reason;
+    fn with_subjects(self, subjects: impl IntoIterator<Item = Subject>) -> Reason;
+
+    /// Returns what the reason is [about](Reason::about).
+    fn topics(&self) -> &[Topic];
 
     /// Sets the prominence of the last line.
     #[must_use]
@@ -162,11 +174,15 @@ impl ReasonExt for Reason {
         self.with_line(Phrase::parse(sentence), Vec::new())
     }
 
-    fn about(mut self, subjects: impl IntoIterator<Item = Subject>) -> Reason {
+    fn with_subjects(mut self, subjects: impl IntoIterator<Item = Subject>) -> Reason {
         if let Some(Line::Said(_, existing, _)) = self.lines.last_mut() {
             existing.extend(subjects);
         }
         self
+    }
+
+    fn topics(&self) -> &[Topic] {
+        &self.topics
     }
 
     fn ranked(mut self, prominence: Prominence) -> Reason {

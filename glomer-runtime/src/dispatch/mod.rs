@@ -49,7 +49,7 @@ impl<S: 'static> Node<S> {
         // An `async` handler first runs here, and one that waited for this message continues.
         let mut polls = MAX_POLLS;
         self.run_tasks(&mut polls);
-        self.core.hooks.end_line();
+        self.core.hooks.end_input();
     }
 
     /// Passes a message to its RPC or its handler.

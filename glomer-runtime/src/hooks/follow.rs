@@ -6,7 +6,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{Holdings, Hooks, TraceEvent, occurrences};
-use crate::core::{Contents, Origin, OriginKind, Write};
+use crate::core::{Contents, Origin, OriginKind, TimerAction, Write};
 use crate::message::{is_client, read};
 use crate::node::Node;
 
@@ -39,6 +39,12 @@ pub struct FollowedStep {
     pub function: Option<SourceFunction>,
     /// The `id` of the message that the node was handling.
     pub message: Option<u64>,
+    /// The `msg_id` of the request whose timeout the node was handling.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub timeout: Option<u64>,
+    /// The body of the message that the node was handling, if it had set that as a timer.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub timer: Option<String>,
     /// The clients to which the step sent a message.
     pub clients: Vec<String>,
     /// The holdings after the step, if they have changed.
@@ -80,6 +86,8 @@ impl SourceFunction {
 pub(super) struct Following {
     markers: Vec<String>,
     message: Option<u64>,
+    timeout: Option<u64>,
+    timer: Option<String>,
     holdings: Option<Vec<Holdings>>,
     turn: FollowedTurn,
     /// The last state that a step has shown, if the driver wants states.
@@ -96,10 +104,24 @@ impl Hooks {
         }
     }
 
+    /// Notes the timer that causes the next steps.
+    pub(super) fn follow_timer(&self, action: &TimerAction) {
+        if let Some(following) = &mut *self.following.borrow_mut() {
+            match action {
+                TimerAction::FailRpc(msg_id) => following.timeout = Some(*msg_id),
+                TimerAction::Handle(line) => following.timer = body(line).map(str::to_owned),
+                _ => {}
+            }
+        }
+    }
+
+    /// Notes that the steps of a line or a timer are over.
     #[inline]
-    pub(crate) fn end_line(&self) {
+    pub(crate) fn end_input(&self) {
         if let Some(following) = &mut *self.following.borrow_mut() {
             following.message = None;
+            following.timeout = None;
+            following.timer = None;
         }
     }
 
@@ -154,9 +176,12 @@ impl<S: 'static> Node<S> {
                     .filter_map(|message| Some(message_key(message.dest, body(message.line)?))),
             );
         }
+        following.turn.bytes += following.timer.as_ref().map_or(0, String::len);
         following.turn.steps.push(FollowedStep {
             function: origin.map(SourceFunction::new),
             message: following.message,
+            timeout: following.timeout,
+            timer: following.timer.clone(),
             clients: replies.map(|sent| sent.dest.to_owned()).collect(),
             holdings,
             state,

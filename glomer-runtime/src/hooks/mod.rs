@@ -4,8 +4,9 @@
 //!
 //! | call | when |
 //! | --- | --- |
-//! | `Hooks::begin_line`, `Hooks::end_line` | around each line of input |
-//! | `Hooks::begin_timer`, `Node::note_timer` | around each timer |
+//! | `Hooks::begin_line`, `Hooks::begin_timer` | before each line of input, and each timer |
+//! | `Hooks::end_input` | after either |
+//! | `Node::note_timer` | after each timer |
 //! | `Node::note_step` | after each call of a function, and each poll of a task |
 //! | `Hooks::trace` | at each [`TraceEvent`] |
 //!

@@ -4,6 +4,7 @@ use std::cell::RefCell;
 use std::fmt;
 
 use super::{Hooks, TraceEvent};
+use crate::core::TimerAction;
 use crate::message::read;
 use crate::node::Node;
 
@@ -58,7 +59,8 @@ impl Hooks {
         self.timers.get().map(RefCell::take).unwrap_or_default()
     }
 
-    pub(crate) fn begin_timer(&self) {
+    pub(crate) fn begin_timer(&self, action: &TimerAction) {
+        self.follow_timer(action);
         if let Some(timers) = self.timers.get() {
             self.trace(|| TraceEvent::Timer(timers.borrow().len()));
         }

@@ -74,9 +74,10 @@ impl<S: 'static> Node<S> {
             return None;
         }
         let action = self.core.timers.take(key)?;
-        self.core.hooks.begin_timer();
+        self.core.hooks.begin_timer(&action);
         let trigger = self.run_timer(key, action);
         self.run_tasks(&mut due.polls);
+        self.core.hooks.end_input();
         trigger.inspect(|trigger| self.note_timer(trigger))
     }
 

@@ -135,6 +135,8 @@ struct Member {
     origin: Option<Duration>,
     /// Whether the last incarnation ended itself after a panic.
     ended_after_panic: bool,
+    /// Its state at that moment.
+    state_at_panic: Option<String>,
     /// The node's entry in `Host::alarms`, which is not after its deadline.
     alarm: Option<Duration>,
     waiting: bool,
@@ -178,6 +180,7 @@ impl Host {
                     clock: Clock::default(),
                     origin: None,
                     ended_after_panic: false,
+                    state_at_panic: None,
                     alarm: None,
                     waiting: false,
                     disk: SimulatedDisk::new(
@@ -257,6 +260,7 @@ impl Host {
         let seed = node_seed(self.seed, &self.names[node], member.incarnation);
         member.origin = (member.incarnation == 0).then_some(Duration::ZERO);
         member.ended_after_panic = false;
+        member.state_at_panic = None;
         member.incarnation += 1;
         let mut started = (member.program.make)(seed)?;
         if self.draws_by_time {
@@ -457,6 +461,7 @@ impl Host {
         }
         if is_over {
             self.members[node].ended_after_panic = true;
+            self.members[node].state_at_panic = self.state_text(node);
             self.end(node, CrashCause::Panic, OVER);
         }
     }
@@ -821,7 +826,8 @@ impl HostExt for Host {
         const LENGTH: usize = 16 << 10;
         let others = (0..self.members.len()).filter(|other| !first.contains(other));
         let excerpt = |node: usize| {
-            let mut state = self.state_text(node)?;
+            let at_panic = || self.members[node].state_at_panic.clone();
+            let mut state = self.state_text(node).or_else(at_panic)?;
             if let Some((end, _)) = state.char_indices().nth(LENGTH) {
                 state.replace_range(end.., "…");
             }

@@ -1,8 +1,10 @@
-//! Finds the paths at which states differ.
+//! Finds the paths at which states differ, and shortens a state.
 //!
 //! A state is the text of `Debug`, or JSON. Both nest their parts in brackets, with commas between them.
 
 use std::collections::BTreeMap;
+
+use glomer_checkers_core::internal::shortened;
 
 /// Maximum nesting depth to which states are compared.
 const DEPTH: usize = 8;
@@ -84,6 +86,47 @@ fn differences(path: &str, texts: &[&str], depth: usize) -> Vec<(String, Vec<Str
         differences(&joined(path, name), &values, depth - 1)
     };
     fields[0].iter().enumerate().flat_map(of_field).collect()
+}
+
+/// Returns a state with all its fields, but with only the first item of each long collection. Returns `None` if its
+/// brackets do not match.
+pub(super) fn abridged(state: &str) -> Option<String> {
+    Group::parse(state).map(|_| abridged_at(state, DEPTH))
+}
+
+fn abridged_at(text: &str, depth: usize) -> String {
+    if text.len() <= 2 * CONTEXT {
+        return text.to_owned();
+    }
+    if let Some([name, _, ..]) = split(text, b':').as_deref()
+        && let Some(value) = text.get(name.len() + 1..).filter(|_| depth > 0)
+    {
+        return format!("{name}: {}", abridged_at(value.trim(), depth - 1));
+    }
+    let Some(group) = Group::parse(text).filter(|_| depth > 0) else {
+        return shortened(text, 2 * CONTEXT);
+    };
+
+    // `Debug` names a struct. JSON does not, but a whole state is one.
+    let is_json_state = depth == DEPTH && text.starts_with("{\"");
+    let is_collection = matches!(group.start, "{" | "[") && !is_json_state;
+    let kept = if is_collection { 1 } else { group.items.len() };
+    let mut items: Vec<String> = group
+        .items
+        .iter()
+        .take(kept)
+        .map(|item| abridged_at(item, depth - 1))
+        .collect();
+    if group.items.len() > kept {
+        items.push(format!("… {} more", group.items.len() - kept));
+    }
+    let space = if group.start.ends_with(" {") { " " } else { "" };
+    format!(
+        "{}{space}{}{space}{}",
+        group.start,
+        items.join(", "),
+        group.end
+    )
 }
 
 fn joined(path: &str, name: &str) -> String {

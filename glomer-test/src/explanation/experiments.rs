@@ -30,6 +30,16 @@ pub struct Experiments {
     pub stall: Stall,
     /// The turns that led to the failure.
     pub turns: Turns,
+    /// What a node logged when it got the request that failed.
+    pub logged: Option<TurnLog>,
+}
+
+/// The lines that a node logged in one turn.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TurnLog {
+    pub(crate) node: String,
+    pub(crate) time: i64,
+    pub(crate) lines: Vec<String>,
 }
 
 /// An event that an experiment can take out of a run.

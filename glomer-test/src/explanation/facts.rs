@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::Op;
-use glomer_checkers_core::internal::{Sentence, Subject};
+use glomer_checkers_core::internal::{Sentence, Subject, Topic};
 use glomer_checkers_core::verdict::Carried;
 use glomer_engine::internal::drivers::run::Incident;
 use glomer_engine::internal::drivers::unhandled::ErrorEvent;
@@ -19,7 +19,7 @@ use glomer_engine::internal::engine::shortcuts::Shortcuts;
 use glomer_engine::internal::engine::stderr::Panic;
 use glomer_runtime::driver::is_client;
 
-use super::experiments::{Cause, RestartChanges};
+use super::experiments::{Cause, RestartChanges, TurnLog};
 use super::index::store_calls::StoreCall;
 use super::index::traffic::Message;
 use crate::checks::Symptom;
@@ -48,6 +48,9 @@ pub(crate) enum Evidence<'a> {
     NotRetried,
     /// The first operation that did not succeed, with its end and its node.
     FirstError(&'a Op, &'a Op, Option<String>),
+    /// The things that the checker names, and the numbers of the main messages about them.
+    Topics(&'a [Topic], Vec<u64>),
+    Logged(&'a TurnLog),
 
     /// The turn in which an invariant broke.
     BrokenTurn(&'a Incident),
@@ -164,6 +167,7 @@ impl Evidence<'_> {
             Evidence::ErrorInTurn(event, _) => vec![event.id],
             Evidence::LastMessages(_, events) => events.iter().map(|event| event.id).collect(),
             Evidence::Path(path) => path.messages.clone(),
+            Evidence::Topics(_, messages) => messages.clone(),
             _ => Vec::new(),
         }
     }

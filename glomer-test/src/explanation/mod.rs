@@ -119,7 +119,7 @@ impl Explanation {
         let stuck = trial
             .at(&trial.judgement.reasons)
             .find_map(Finding::first_symptom);
-        let index = Index::new(&trial.run, &trial.plan, stuck);
+        let index = Index::of_trial(trial, stuck);
         let drafts = collect::collect(trial, experiments, &index);
         let mut why = Explanation::from_drafts(drafts, experiments);
         why.is_first_whole = trial.run.explains_itself();

@@ -54,7 +54,7 @@ impl SavingChange {
             reason.name_nodes([&*self.change.from, &*self.change.to]);
             reason
                 .conclude(&self.sentence)
-                .about([Subject::Sent(self.message)])
+                .with_subjects([Subject::Sent(self.message)])
         });
         why.remedy = Some(self.change.clone());
     }

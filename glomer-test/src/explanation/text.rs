@@ -49,6 +49,15 @@ pub fn wrap<'t>(text: &'t str, width: usize, behind: &[char]) -> Vec<&'t str> {
     lines
 }
 
+/// Shortens the lines of a node's output. It keeps both ends, since a crash report has its error at either.
+pub(crate) fn without_middle_lines(mut lines: Vec<String>) -> Vec<String> {
+    const AT_EACH_END: usize = 6;
+    if lines.len() > 2 * AT_EACH_END + 1 {
+        lines.splice(AT_EACH_END..lines.len() - AT_EACH_END, ["…".to_owned()]);
+    }
+    lines
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -10,7 +10,7 @@ use glomer_engine::faults::schedule::Schedule;
 use glomer_runtime::internal::find_first_on;
 use serde::{Deserialize, Serialize};
 
-use super::limits::{Headway, Limits, SHARES};
+use super::limits::{Headway, Limits};
 use super::lock::locked;
 use super::{Lab, Purpose};
 use crate::case::Case;
@@ -103,7 +103,7 @@ impl<'a> Budget<'a> {
             allowed: 0,
             end: 0,
             milestone: usize::MAX,
-            end_in_real_time: limits.time - limits.time / SHARES,
+            end_in_real_time: limits.time,
             was_interrupted: false,
             error: None,
         }
@@ -133,10 +133,7 @@ impl<'a> Budget<'a> {
         if size <= self.milestone - self.milestone.div_ceil(5) {
             self.milestone = size;
             let patience = self.limits.patience.max(PATIENT_RUNS * work);
-            self.end = self
-                .spent
-                .saturating_add(patience)
-                .min(self.limits.of_shrinking());
+            self.end = self.spent.saturating_add(patience).min(self.limits.work);
         }
     }
 
@@ -150,7 +147,10 @@ impl<'a> Budget<'a> {
     pub(super) fn begin_experiments(&mut self, work: u64) {
         self.allow(work);
         self.end = self.allowed;
-        self.end_in_real_time = self.limits.time;
+        self.end_in_real_time = self
+            .began
+            .elapsed()
+            .saturating_add(self.limits.time_of_experiments);
         self.was_interrupted = self.lab.is_interrupted();
     }
 
@@ -171,7 +171,7 @@ impl<'a> Budget<'a> {
     pub(super) fn stop(&self) -> EarlyStop {
         if self.lab.is_interrupted() {
             EarlyStop::Interruption
-        } else if (self.end..self.limits.of_shrinking()).contains(&self.spent) {
+        } else if (self.end..self.limits.work).contains(&self.spent) {
             EarlyStop::NoProgress
         } else {
             EarlyStop::Limit

@@ -14,8 +14,9 @@ use crate::judge::Trial;
 pub(crate) const USUAL_LIMIT: Duration = Duration::from_secs(30);
 /// Minimum limit of real time for nodes without the tracer. They reach it only if their handlers block or are slow.
 const MIN_TIME: Duration = Duration::from_secs(300);
-/// The experiments on the smallest run get one of this many shares of the limit, and shrinking gets the others.
-pub(super) const SHARES: u32 = 10;
+/// The experiments on the smallest run get one of this many shares of the limit, and shrinking gets the others. A low
+/// limit must not cost the explanation, so they get at least their share of the default.
+const SHARES: u32 = 10;
 
 /// How nodes are started, which decides the cost of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -58,16 +59,19 @@ impl Hosting {
 /// The limits of shrinking, in units of work: about one for each turn and message event.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Limits {
-    /// The maximum for all runs.
+    /// The maximum for the runs of shrinking.
     pub(super) work: u64,
+    /// The maximum for the experiments that follow.
+    pub(super) experiments: u64,
     /// The maximum without progress.
     pub(super) patience: u64,
     /// The work that a user hardly notices: about half a second. It does not depend on the user's limit.
     pub(super) unit: u64,
     /// Whether shrinking ends as soon as the run is easy to read.
     pub(super) ends_when_readable: bool,
-    /// Maximum duration in real time.
+    /// Maximum durations of shrinking and of the experiments, in real time.
     pub(super) time: Duration,
+    pub(super) time_of_experiments: Duration,
     /// Number of parallel runs.
     pub(super) threads: usize,
 }
@@ -81,27 +85,23 @@ impl Limits {
             Hosting::Processes => (15_000, 680_000.0),
             Hosting::Traced => (15_000, 200_000.0),
         };
+        let work = |time: Duration| (time.as_secs_f64() * host.work_per_second() as f64) as u64;
+        // A traced program may be a virtual machine, which takes seconds to start.
+        let real_time = |time: Duration| match host {
+            Hosting::Traced => time,
+            Hosting::InProcess | Hosting::Processes => time.saturating_mul(10).max(MIN_TIME),
+        };
+        let shrinking = limit - limit / SHARES;
         Limits {
-            work: (limit.as_secs_f64() * host.work_per_second() as f64) as u64,
+            work: work(shrinking),
+            experiments: work(limit.max(USUAL_LIMIT) / SHARES),
             patience: (patience * limit.div_duration_f64(USUAL_LIMIT).max(1.0)) as u64,
             unit,
             ends_when_readable: true,
-            // A traced program may be a virtual machine, which takes seconds to start.
-            time: match host {
-                Hosting::Traced => limit,
-                Hosting::InProcess | Hosting::Processes => limit.saturating_mul(10).max(MIN_TIME),
-            },
+            time: real_time(shrinking),
+            time_of_experiments: real_time(limit.max(USUAL_LIMIT)),
             threads,
         }
-    }
-
-    pub(super) fn of_shrinking(self) -> u64 {
-        self.work - self.after_shrinking()
-    }
-
-    /// Returns the share of the experiments that follow shrinking.
-    pub(super) fn after_shrinking(self) -> u64 {
-        self.work / u64::from(SHARES)
     }
 }
 

@@ -1,6 +1,6 @@
 //! A run with its findings and its verdict. It has no words yet, and shrinking needs no more.
 
-use glomer_checkers_core::internal::ReasonExt;
+use glomer_checkers_core::internal::{ReasonExt, Topic};
 use glomer_checkers_core::verdict::Validity;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::faults::schedule::Schedule;
@@ -146,6 +146,15 @@ impl Trial {
         reasons
             .get(decisive)
             .map_or(Vec::new(), |finding| finding.operations())
+    }
+
+    /// Returns the things that the decisive finding is about.
+    pub(crate) fn topics(&self) -> &[Topic] {
+        let (reasons, decisive) = self.ordered_reasons();
+        match reasons.get(decisive) {
+            Some(Finding::Rejected { reason, .. }) => reason.topics(),
+            _ => &[],
+        }
     }
 
     /// Returns whether a checker has found what Maelstrom's would miss, and Maelstrom has no other cause to object.
@@ -302,7 +311,9 @@ impl Trial {
     /// always fails, and none has the targets or the rules of a challenge.
     pub fn is_worth_keeping(&self) -> bool {
         let answers = &self.answers;
-        let always_fails = self.shows_only_errors() && !answers.failed.is_empty();
+        // Once a panic has ended a node, its other functions fail, too.
+        let ended_later = !self.run.node_errors.ended.is_empty() && !answers.succeeded.is_empty();
+        let always_fails = self.shows_only_errors() && !answers.failed.is_empty() && !ended_later;
         let needs_challenge =
             self.rules.requires_replies && matches!(self.failure(), Some(Finding::Dropped { .. }));
         !always_fails && !answers.is_rejected() && !self.misses_only_targets() && !needs_challenge

@@ -4,7 +4,6 @@ pub mod events;
 pub mod folder;
 pub mod journal_file;
 mod journal_loader;
-pub mod logs;
 pub mod node_output;
 pub mod observations;
 pub mod page_input;

@@ -11,7 +11,7 @@ use glomer_engine::internal::drivers::states;
 use glomer_runtime::driver::NodeName;
 
 use super::folder;
-use crate::stored::logs::{LOG, TIMES};
+use crate::log_files::{LOG, TIMES, timed_lines};
 
 /// Maximum size of a log that becomes events, in bytes. A larger log stays in its file alone.
 const MAX_LOG_BYTES: u64 = 4 << 20;
@@ -48,7 +48,9 @@ impl NodeOutput {
             let text = fs::read(&log).map_err(folder::with_path(&log))?;
             let times = folder::read(dir, node.file(folder, TIMES))?;
             if memchr::memchr_iter(b'\n', &text).count() <= MAX_LOG_LINES {
-                output.lines = timed_lines(&text, &times.unwrap_or_default());
+                output.lines = timed_lines(&text, &times.unwrap_or_default())
+                    .map(|(time, line)| (time, String::from_utf8_lossy(line).into_owned()))
+                    .collect();
             }
         }
         let file = node.file(folder, states::FILE);
@@ -95,23 +97,6 @@ impl NodeOutput {
         }
         Ok(())
     }
-}
-
-/// Splits a log into lines. Each gets the first time in `times` at which the log had that line.
-fn timed_lines(log: &[u8], times: &str) -> Vec<(Option<i64>, String)> {
-    let marks = times.lines().filter_map(|line| {
-        let (time, length) = line.split_once(' ')?;
-        Some((time.parse().ok()?, length.parse().ok()?))
-    });
-    let marks: Vec<(i64, usize)> = marks.collect();
-    let mut end = 0;
-    let lines = log.split_inclusive(|byte| *byte == b'\n').map(|line| {
-        end += line.len();
-        let mark = marks.partition_point(|(_, length)| *length < end);
-        let time = marks.get(mark).or(marks.last()).map(|(time, _)| *time);
-        (time, String::from_utf8_lossy(line).into_owned())
-    });
-    lines.collect()
 }
 
 /// Reads `states(NODE,CHANGES,END,VERSION)`, whose arguments are JSON.

@@ -15,10 +15,10 @@ use crate::checks::FailedCheck;
 use crate::checks::finding::Finding;
 use crate::explanation::collect::incident;
 use crate::judge::ending::{Ending, Reader};
+use crate::log_files::LOG;
 use crate::report::Report;
 use crate::report::diagram::Diagram;
 use crate::report::results::Results;
-use crate::stored::logs::LOG;
 
 /// What the files and the page of a run show.
 #[derive(Clone, Debug)]

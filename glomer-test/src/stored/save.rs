@@ -7,11 +7,12 @@ use std::path::Path;
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{History, Op};
 
+use super::events;
 use super::folder::{self, NODE_LOGS, SCHEDULE};
 use super::page_input::{PageWriter, ReportInput};
 use super::summary::RunSummary;
-use super::{events, logs};
 use crate::judge::ending::{Ending, Reader};
+use crate::log_files::write_records;
 use crate::report::results::Results;
 use crate::report::{Report, results};
 
@@ -81,7 +82,7 @@ pub fn report(
         report.run.schedule.write_json(report.rules.is_shrunk, file)
     })?;
     if let Some(records) = &report.logs.records {
-        logs::write_records(records, &dir.join(NODE_LOGS), report.run.startup)?;
+        write_records(records, &dir.join(NODE_LOGS), report.run.startup)?;
     }
     run(dir, &page, summary)
 }

@@ -11,7 +11,8 @@
 //! | `subjects` | For each line of each reason, the operations, messages or failed turn that a click on it selects. |
 //! | `causes` | Each is `{"message": 17}` for the fate of the message with that number, `"lost-memory"`, `"stale-reads"`, or `"each-fault"` if the run needs all its faults. |
 //! | `trails` | Each has its `operation`, `key`, `value` and `rows`. A row has a `turn` (`time`, `node`, `message`), the equal turns of `others`, an `event` with a `type`, a `function` (`name`, `location`), and may have the index of a `lookalike` operation. |
-//! | `turns` | `rows` with `time`, `node`, `function`, `input`, `changes` and `sent`, and the `idle` functions. |
+//! | `turns` | `rows` with `time`, `node`, `function`, `input`, `timer`, `changes` and `sent`, and the `idle` functions. |
+//! | `logged` | The `lines` that a `node` logged at the `time` at which it got the request that failed. |
 //! | `stall` | The `handlers` of the messages that the reason names, by message number, and the `fields` that the stuck node's last `restart` and the `peer_restarts` changed. |
 //! | `impact` | For each fault, how often it began and whether it took effect; how many `rounds` began, and had a write. Without this key, `glomer explain` cannot warn about a fault without effect. |
 //! | `findings` | The fields of [`Observations`]. `unhandled` has the errors that no client saw. `stderr` has the uncaught `panics` in the logs, and the `stray_lines` of standard output. |
@@ -38,7 +39,7 @@ use serde::{Deserialize, Serialize};
 use super::folder;
 use crate::case::Case;
 use crate::checks::finding::Identity;
-use crate::explanation::experiments::{Cause, ErrorKind, Experiments, Stall};
+use crate::explanation::experiments::{Cause, ErrorKind, Experiments, Stall, TurnLog};
 use crate::explanation::trail::Trail;
 use crate::explanation::turns::Turns;
 use crate::report::Report;
@@ -92,6 +93,9 @@ pub struct RunSummary {
     /// The turns that led to the failure.
     #[serde(default, skip_serializing_if = "Turns::is_empty")]
     pub turns: Turns,
+    /// What a node logged when it got the request that failed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub logged: Option<TurnLog>,
     /// Requests to which nodes wrote something other than a reply.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub missing_replies: Vec<MissingReply>,
@@ -200,6 +204,7 @@ impl RunSummary {
             trails: experiments.trails,
             stall: experiments.stall,
             turns: experiments.turns,
+            logged: experiments.logged,
             missing_replies: run.journal.missing_replies().to_vec(),
             objections: report.objections(),
             findings: Some(Observations::new(report)),
@@ -260,6 +265,7 @@ impl RunSummary {
             trails: self.trails.clone(),
             stall: self.stall.clone(),
             turns: self.turns.clone(),
+            logged: self.logged.clone(),
         }
     }
 

@@ -12,8 +12,8 @@ use glomer_engine::internal::drivers::run::{Run, Timing};
 use glomer_engine::internal::drivers::unhandled::UnhandledErrors;
 use glomer_engine::internal::engine::problem::Problem;
 use glomer_runtime::driver::NodeName;
+use glomer_test::internal::log_files::{LOG, TIMES, times_text};
 use glomer_test::internal::stored::folder::with_path;
-use glomer_test::internal::stored::logs::{LOG, TIMES, times_text};
 use nix::sys::signal::Signal;
 
 use super::log_file::LogFile;

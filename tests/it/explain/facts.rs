@@ -177,6 +177,25 @@ mod plain_read {
 }
 
 #[test]
+fn a_low_limit_of_shrinking_does_not_cost_the_stale_read() {
+    // The run is so long that its experiments wait for shrinking, which the limit ends after one run.
+    let test = Test::new(GCounter)
+        .nodes(3)
+        .rate(1_000.0)
+        .time_limit(secs(10))
+        .recovery_time(secs(10));
+    let test = test
+        .shrink(std::time::Duration::from_micros(5))
+        .seeds(0..20);
+    let text = failure(test.run::<plain_read::State>());
+    assert!(text.contains("the search reached its limit"), "{text}");
+    assert!(
+        text.contains("Without stale reads, the run passes"),
+        "{text}"
+    );
+}
+
+#[test]
 fn a_stale_read_is_named_even_if_another_client_of_its_node_gets_the_new_value() {
     let test = Test::new(GCounter).recovery_time(secs(10)).shrink(secs(0));
     let mut failures = 0;

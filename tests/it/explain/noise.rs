@@ -104,7 +104,8 @@ fn why(sandbox: &Sandbox, options: &str, arguments: &str) -> String {
 
     let mut lines = text.lines().skip_while(|line| !line.starts_with("Why: "));
     let headline = lines.next().expect(&text);
-    let details = lines.take_while(|line| line.starts_with(' '));
+    // The log of the failing turn is evidence, so it appears with its noise.
+    let details = lines.take_while(|line| line.starts_with(' ') && !line.ends_with(" logged:"));
     without_numbers(details.fold(headline.to_owned(), |why, line| why + "\n" + line))
 }
 

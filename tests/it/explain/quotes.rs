@@ -169,3 +169,41 @@ for message in map(json.loads, sys.stdin):
     let difference = sandbox.results()["clock"]["unrepeatable"].to_string();
     assert_eq!(difference.matches("ID-UPPER-").count(), 2, "{difference}");
 }
+
+/// Stops serving at its fourth line, and logs each line.
+const GIVES_UP: &str = r#"
+for count, line in enumerate(sys.stdin):
+    request = json.loads(line)
+    body = request["body"]
+    print(f"got line {count}", file=sys.stderr, flush=True)
+    if count == 3:
+        print("the pool is exhausted", file=sys.stderr, flush=True)
+    if count < 3:
+        reply = dict(body, type=body["type"] + "_ok", in_reply_to=body["msg_id"])
+        print(json.dumps({"src": request["dest"], "dest": request["src"], "body": reply}), flush=True)
+"#;
+
+#[test]
+fn a_stuck_node_has_all_lines_that_it_logged_for_its_first_failed_request() {
+    let sandbox = Sandbox::new(GLOMER);
+    sandbox.script(&with_clock_protocol(GIVES_UP));
+    let test = "test -w echo --bin node.py --node-count 1 --time-limit 2 --clock virtual --seed 1";
+    for command in [
+        test,
+        "explain store/latest",
+        "explain store/latest/smallest",
+    ] {
+        let (code, text) = sandbox.glomer(command);
+        let quoted: Vec<&str> = text
+            .lines()
+            .map(str::trim)
+            .filter(|line| line.starts_with('`'))
+            .collect();
+        assert_eq!(code, Some(1), "{text}");
+        assert_eq!(
+            quoted,
+            ["`got line 3`", "`the pool is exhausted`"],
+            "{text}"
+        );
+    }
+}

@@ -164,7 +164,9 @@ pub(super) fn reason(case: &Case, txns: &TxnHistory<'_>, who: &dyn Fn(u64) -> Ph
                 names.introduce(reason, end, ends, &Vec::from_iter(keys))
             });
             let text = shortened(&capital(&names.rename(text, ends)), CHARACTERS);
-            reason.because(text + ".", []).about(names.subjects(ends))
+            reason
+                .because(text + ".", [])
+                .with_subjects(names.subjects(ends))
         }
         Evidence::Cycle(steps) => names.cycle(reason, &[], steps),
         Evidence::Proof(orders, steps) => names.cycle(reason, orders, steps),
@@ -265,7 +267,9 @@ impl<'a> Names<'a> {
         }
         for order in orders {
             let line = format!("{}.", self.rename(&order.text, &ends));
-            reason = reason.because(line, []).about(self.subjects(&order.ends));
+            reason = reason
+                .because(line, [])
+                .with_subjects(self.subjects(&order.ends));
         }
         for (index, step) in steps.iter().enumerate() {
             let but = if index + 1 == steps.len() { "But " } else { "" };
@@ -282,7 +286,7 @@ impl<'a> Names<'a> {
             let line = phrase!("{}{} came before {}: {}.", but, from, to, why);
             reason = reason
                 .says(line)
-                .about(self.subjects(&[step.from, step.to]));
+                .with_subjects(self.subjects(&[step.from, step.to]));
         }
         reason.citing_each_once()
     }

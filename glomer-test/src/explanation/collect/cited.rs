@@ -1,5 +1,8 @@
 //! Finds in a run what a checker cites: the nodes and messages of its operations, and the paths of missing values.
 
+use std::cmp::Reverse;
+use std::collections::HashSet;
+use std::hash::Hash;
 use std::ops::RangeInclusive;
 
 use glomer_checkers_core::internal::ReasonExt;
@@ -8,11 +11,16 @@ use glomer_engine::internal::SettingExt;
 use glomer_engine::internal::drivers::run::Run;
 
 use crate::explanation::draft::{Draft, Focus};
-use crate::explanation::facts::ValuePath;
+use crate::explanation::facts::{Evidence, ValuePath};
 use crate::explanation::index::Index;
+use crate::explanation::index::content::content;
 use crate::explanation::index::fields::ValueFields;
 use crate::explanation::index::messages::Messages;
+use crate::explanation::index::topics::Relevance;
 use crate::explanation::index::traffic::Traffic;
+
+/// Maximum number of messages about its topics that a reason names, and so a diagram shows.
+const MAX_ON_TOPIC: usize = 30;
 
 /// Returns the times from the first to the last operation that a reason cites, or all times if it cites none.
 pub(crate) fn times(focus: &Focus, run: &Run) -> RangeInclusive<i64> {
@@ -23,6 +31,39 @@ pub(crate) fn times(focus: &Focus, run: &Run) -> RangeInclusive<i64> {
         .iter()
         .map(|(_, ended)| ended.map_or(i64::MAX, |op| op.time));
     start.unwrap_or(i64::MIN)..=ends.max().unwrap_or(i64::MAX)
+}
+
+/// Returns up to `max` of these events, each with its time and its content. Drops repetitions first, and then the
+/// events far from the cited operations.
+pub(crate) fn nearest<T: Ord, C: Eq + Hash>(
+    events: impl Iterator<Item = (T, i64, C)>,
+    max: usize,
+    times: RangeInclusive<i64>,
+) -> impl Iterator<Item = T> {
+    let mut seen = HashSet::new();
+    let mut ranked = Vec::new();
+    for (event, time, content) in events {
+        let is_new = seen.insert(content);
+        let distance = time.abs_diff(time.clamp(*times.start(), *times.end()));
+        ranked.push((!is_new, distance, Reverse(event)));
+    }
+    ranked.sort_unstable();
+    ranked.into_iter().take(max).map(|(.., event)| event.0)
+}
+
+/// Returns the main messages about the topics of the decisive reason, if it has any.
+pub(super) fn topics<'a>(focus: &Focus, index: &Index<'a>) -> Option<Evidence<'a>> {
+    index.topics.first()?;
+    let messages = index.traffic().messages.iter();
+    let events = messages
+        .filter(|message| message.relevance == Relevance::OnTopic)
+        .map(|message| {
+            let sent = &message.sent;
+            let likeness = (&sent.dest, content(message), message.is_dropped());
+            (sent.id, sent.time, likeness)
+        });
+    let main = nearest(events, MAX_ON_TOPIC, times(focus, index.run));
+    Some(Evidence::Topics(index.topics, main.collect()))
 }
 
 /// Returns what happened to the messages that carried these values. One search for all reads a long journal once.

@@ -36,7 +36,7 @@ pub(in crate::explanation) fn problem<'a>(
             ProblemKind::Invariant { message, .. } => assertion_reason(message, ""),
             _ => reason,
         };
-        return Draft::new(reason.about([Subject::FailedTurn]));
+        return Draft::new(reason.with_subjects([Subject::FailedTurn]));
     }
 
     Draft::new(reason)

@@ -8,7 +8,7 @@ pub(crate) mod incident;
 mod last_words;
 mod replies;
 mod stale_reads;
-mod stuck;
+pub(crate) mod stuck;
 pub(crate) mod suspects;
 mod unhandled;
 
@@ -60,6 +60,9 @@ pub(super) fn collect<'a>(
         focus, candidates, ..
     }) = all.get_mut(decisive)
     {
+        let logged = experiments.logged.as_ref().map(Evidence::Logged);
+        let evidence = logged.into_iter().chain(cited::topics(focus, index));
+        candidates.extend(evidence.map(Fact::Evidence));
         // Only a confirmed cause is worth reading the messages.
         if !experiments.causes.is_empty() {
             let mut found = crashes::suspects(focus, kills_all, stall, run);

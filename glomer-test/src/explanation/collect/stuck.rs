@@ -113,7 +113,11 @@ fn first_failure<'a>(symptom: &'a Symptom, traffic: &Traffic<'_>) -> &'a Op {
 /// Returns the request that ended an operation. A `poll` of kafka also commits, for example.
 ///
 /// With a symptom, only requests to its node count. If its client retried for ever, the first one that arrived counts.
-fn telling_request(op: &Op, symptom: Option<&Symptom>, traffic: &Traffic<'_>) -> Option<usize> {
+pub(crate) fn telling_request(
+    op: &Op,
+    symptom: Option<&Symptom>,
+    traffic: &Traffic<'_>,
+) -> Option<usize> {
     let is_meant = |message: &Message<'_>| {
         message.operation == Some(op.index)
             && is_client(&message.sent.src)

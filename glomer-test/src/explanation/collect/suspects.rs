@@ -10,6 +10,7 @@ use glomer_runtime::driver::is_service;
 use super::{cited, stale_reads};
 use crate::explanation::draft::Focus;
 use crate::explanation::facts::{CopiedRequest, Suspect};
+use crate::explanation::index::topics::Relevance;
 use crate::explanation::index::traffic::{Message, Traffic};
 use crate::explanation::index::{Index, MAX_EVENTS, is_small};
 
@@ -81,9 +82,12 @@ impl<'a> Suspects<'a> {
                 .into_iter()
                 .filter(|index| !of_clients.contains(index)),
         );
+        // The fate of a message about another thing only shifts the timing.
         indices.retain(|index| {
             let message = &traffic.messages[*index];
-            !message.involves_client() && message.sent.time <= end
+            !message.involves_client()
+                && message.sent.time <= end
+                && message.relevance != Relevance::OffTopic
         });
 
         // If a value never reached its node, the order of other messages between nodes does not matter.
@@ -138,7 +142,8 @@ impl<'a> Suspects<'a> {
     fn timeouts(&self) -> impl Iterator<Item = Suspect<'a>> {
         let timed_out = self
             .all()
-            .filter(|(_, message)| message.timeout.is_some_and(|time| time <= self.end));
+            .filter(|(_, message)| message.timeout.is_some_and(|time| time <= self.end))
+            .filter(|(index, _)| !self.is_made_up_for(*index));
         let mut timed_out: Vec<(usize, &Message<'_>)> = timed_out.collect();
         timed_out.sort_by_key(|(index, message)| {
             (
@@ -160,6 +165,18 @@ impl<'a> Suspects<'a> {
         })
     }
 
+    /// Returns whether a request was lost, and a retry arrived in its place. Such a loss only shifts the timing.
+    fn is_made_up_for(&self, request: usize) -> bool {
+        let lost = &self.traffic.messages[request];
+        lost.is_dropped()
+            && self.traffic.messages[request + 1..].iter().any(|retry| {
+                (&retry.sent.src, &retry.sent.dest, &retry.kind)
+                    == (&lost.sent.src, &lost.sent.dest, &lost.kind)
+                    && content(retry).eq(content(lost))
+                    && retry.arrivals().any(|time| time <= self.end)
+            })
+    }
+
     /// Returns the messages that a node handled twice. A second reply reaches no handler.
     fn copies(&self) -> impl Iterator<Item = Suspect<'a>> {
         let to_handlers = self
@@ -172,7 +189,8 @@ impl<'a> Suspects<'a> {
         })
     }
 
-    /// Returns the messages that arrived after a later one with the same link, type and key, and another content.
+    /// Returns the messages that arrived after a later one on their link, with another content. Both have the same type
+    /// and key, or are about the topics.
     fn overtaken(&self) -> impl Iterator<Item = Suspect<'a>> {
         // A store refuses an outdated `cas`, and a `read` changes nothing.
         let updates = self.all().filter(|(_, message)| {
@@ -186,10 +204,14 @@ impl<'a> Suspects<'a> {
             let new = later
                 .take_while(|message| message.sent.time <= arrived)
                 .find(|new| {
-                    (&new.sent.src, &new.sent.dest, &new.kind, key(new))
-                        == (&old.sent.src, &old.sent.dest, &old.kind, key(old))
+                    let is_rival = if new.kind == old.kind {
+                        key(new) == key(old) && content(new).ne(content(old))
+                    } else {
+                        old.relevance.min(new.relevance) == Relevance::OnTopic
+                    };
+                    is_rival
+                        && (&new.sent.src, &new.sent.dest) == (&old.sent.src, &old.sent.dest)
                         && new.arrivals().any(|time| time < arrived)
-                        && content(new).ne(content(old))
                 })?;
             Some(Suspect::Overtaken {
                 old,

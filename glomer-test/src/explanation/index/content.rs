@@ -4,6 +4,7 @@ use std::borrow::Cow;
 
 use glomer_engine::internal::engine::readable;
 
+use super::journal_body::JournalBody;
 use super::traffic::Message;
 
 /// The fields that only connect a reply with its request.
@@ -13,24 +14,23 @@ const IDS: [&str; 2] = ["msg_id", "in_reply_to"];
 pub(crate) fn content(message: &Message<'_>) -> String {
     match readable(&message.sent.body) {
         // The journal may have only the start of a body.
-        Cow::Borrowed(body) if body.ends_with('}') => {
-            message.kind.clone() + &fields(message, |name| !IDS.contains(&name))
-        }
+        Cow::Borrowed(body) if body.ends_with('}') => message.kind.clone() + &data(&message.body),
         other => other.into_owned(),
     }
 }
 
 /// Returns the ids of a message, each behind a space.
 pub(crate) fn ids(message: &Message<'_>) -> String {
-    fields(message, |name| IDS.contains(&name))
+    fields(&message.body, |name| IDS.contains(&name))
 }
 
-fn fields(message: &Message<'_>, is_shown: impl Fn(&str) -> bool) -> String {
-    let fields = message
-        .body
-        .fields
-        .iter()
-        .filter(|(name, _)| is_shown(name));
+/// Returns the other fields of a body, each behind a space.
+pub(crate) fn data(body: &JournalBody) -> String {
+    fields(body, |name| !IDS.contains(&name))
+}
+
+fn fields(body: &JournalBody, is_shown: impl Fn(&str) -> bool) -> String {
+    let fields = body.fields.iter().filter(|(name, _)| is_shown(name));
     let fields = fields.map(|(name, value)| {
         let value = serde_json::to_string(value).unwrap_or_else(|_| value.to_string());
         format!(" {name}={value}")

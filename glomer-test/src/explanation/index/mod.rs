@@ -6,10 +6,12 @@ pub mod journal_body;
 pub(super) mod messages;
 pub(crate) mod slice;
 pub(super) mod store_calls;
+pub(crate) mod topics;
 pub(crate) mod traffic;
 
 use std::cell::OnceCell;
 
+use glomer_checkers_core::internal::Topic;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::journal::involves_client;
@@ -18,6 +20,7 @@ pub use self::messages::hops::hops;
 use self::traffic::Traffic;
 pub use self::traffic::kind_of;
 use crate::checks::Symptom;
+use crate::judge::Trial;
 
 /// In a run with at most this many operations, as after shrinking, each of them may cause the failure.
 const FEW_OPERATIONS: usize = 10;
@@ -34,6 +37,7 @@ pub(crate) struct Index<'a> {
     pub(crate) plan: &'a Plan,
     /// The symptom of the node that was stuck first.
     pub(crate) stuck: Option<&'a Symptom>,
+    pub(crate) topics: &'a [Topic],
     traffic: OnceCell<Traffic<'a>>,
 }
 
@@ -43,7 +47,16 @@ impl<'a> Index<'a> {
             run,
             plan,
             stuck,
+            topics: &[],
             traffic: OnceCell::new(),
+        }
+    }
+
+    /// Returns the index for the decisive reason of a trial.
+    pub(crate) fn of_trial(trial: &'a Trial, stuck: Option<&'a Symptom>) -> Index<'a> {
+        Index {
+            topics: trial.topics(),
+            ..Index::new(&trial.run, &trial.plan, stuck)
         }
     }
 
@@ -87,6 +100,7 @@ impl<'a> Index<'a> {
                 });
                 event.time >= last || is_of_stuck_node && involves_client(&event.src, &event.dest)
             })
+            .about(self.topics)
         })
     }
 }

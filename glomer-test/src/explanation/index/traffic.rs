@@ -18,6 +18,7 @@ use glomer_runtime::driver::is_client;
 
 use super::MAX_EVENTS;
 use super::journal_body::JournalBody;
+use super::topics::Relevance;
 
 /// The estimated time from the start of a turn until its messages have left, in ns.
 const SOON: i64 = 20_000_000;
@@ -74,6 +75,7 @@ pub(crate) struct Message<'a> {
     pub(crate) timers: Vec<usize>,
     /// Whether the message is a reply that no RPC waited for.
     pub(crate) is_ignored: bool,
+    pub(crate) relevance: Relevance,
 }
 
 /// What a node handled in its last turn.
@@ -302,6 +304,7 @@ impl<'a> Traffic<'a> {
                 traffic.messages.push(Message {
                     kind: kind.replace(char::is_control, " "),
                     is_ignored: recorded.ignored.contains(&event.id),
+                    relevance: Relevance::Unknown,
                     timers,
                     sent: event,
                     order,

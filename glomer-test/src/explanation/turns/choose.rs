@@ -8,6 +8,7 @@ use glomer_checkers_core::history::Op;
 use glomer_runtime::internal::SourceFunction;
 
 use super::{Input, Turn, Turns};
+use crate::explanation::collect::cited;
 use crate::explanation::draft::Focus;
 use crate::explanation::index::Index;
 use crate::explanation::index::content::content;
@@ -16,6 +17,8 @@ use crate::explanation::trail::Trail;
 
 /// Maximum number of rows.
 pub(crate) const MAX_ROWS: usize = 25;
+/// Maximum number of rows about the topics of a reason.
+const MAX_ON_TOPIC: usize = 40;
 /// Beyond this number of rows, turns that changed nothing are left out.
 const FEW_ROWS: usize = 12;
 /// Maximum number of restarts, and of changes before a wrong answer, that have a row in any run.
@@ -153,27 +156,35 @@ pub(crate) fn choose(
             Reverse(*turn),
         )
     });
-    let mut functions = HashSet::new();
+    let mut chosen = on_topic(all, focus, index);
+    ranked.retain(|(_, turn)| !chosen.contains(turn));
+    let mut functions: HashSet<_> = chosen.iter().map(|turn| location(&all[*turn])).collect();
     let (mut kept, others): (Vec<_>, Vec<_>) = ranked
         .into_iter()
         .partition(|(_, turn)| functions.insert(location(&all[*turn])));
+    let room = MAX_ROWS
+        .saturating_sub(chosen.len())
+        .max(kept.len().min(MAX_ROWS));
     let lists_all = trails.is_empty() && !is_noisy;
     if lists_all {
         for (rank, turn) in others {
-            if rank <= Rank::Change || rank < Rank::Routine && kept.len() < FEW_ROWS {
+            if rank <= Rank::Change || rank < Rank::Routine && chosen.len() + kept.len() < FEW_ROWS
+            {
                 kept.push((rank, turn));
             }
         }
     }
-    let has_all_changes = lists_all && kept.len() <= MAX_ROWS;
-    let mut kept = BTreeSet::from_iter(kept.iter().take(MAX_ROWS).map(|(_, turn)| *turn));
+    let has_all_changes = lists_all && kept.len() <= room;
+    chosen.extend(kept.iter().take(room).map(|(_, turn)| *turn));
     let answer = wrong_answer(all, focus, failure);
-    kept.extend(key_turns(all, answer, trails, needed));
+    chosen.extend(key_turns(all, answer, trails, needed));
 
     let left_out = all.iter().enumerate().filter(|(index, turn)| {
-        !kept.contains(index) && turn.time >= 0 && (turn.has_effect() || turn.input != Input::None)
+        !chosen.contains(index)
+            && turn.time >= 0
+            && (turn.has_effect() || turn.input != Input::None)
     });
-    let rows = Vec::from_iter(kept.iter().map(|turn| all[*turn].clone()));
+    let rows = Vec::from_iter(chosen.iter().map(|turn| all[*turn].clone()));
     Turns {
         left_out: if trails.is_empty() {
             left_out.count()
@@ -190,6 +201,23 @@ pub(crate) fn choose(
         has_answer: answer.is_some(),
         rows,
     }
+}
+
+/// Returns the indices of the main turns about the topics of the reason, and of the restarts after the first one.
+fn on_topic(all: &[Turn], focus: &Focus, index: &Index<'_>) -> BTreeSet<usize> {
+    let mut events = Vec::new();
+    for (position, turn) in all.iter().enumerate() {
+        let is_restart = turn.input == Input::Restart && !events.is_empty();
+        if turn.is_on_topic || is_restart {
+            let contents: Vec<_> = turn.messages().map(|quote| &quote.content).collect();
+            // No restart is a repetition.
+            let restart = is_restart.then_some(position);
+            let likeness = (&turn.node, &turn.timer, &turn.changes, contents, restart);
+            events.push((position, turn.time, likeness));
+        }
+    }
+    let times = cited::times(focus, index.run);
+    cited::nearest(events.into_iter(), MAX_ON_TOPIC, times).collect()
 }
 
 fn may_explain(failure: Failure, turn: &Turn, rank: Rank, focus: &Focus) -> bool {

@@ -40,6 +40,12 @@ pub struct Turn {
     pub function: Option<SourceFunction>,
     /// What the function handled.
     pub input: Input,
+    /// The type and the first fields of the timer's message that it handled.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub timer: Option<String>,
+    /// Whether it handled, sent or changed something about a topic of the reason.
+    #[serde(skip)]
+    is_on_topic: bool,
     /// The path of each changed field, with its old and its new value. A value is empty if it did not exist.
     pub changes: Vec<(String, [String; 2])>,
     /// The number of further changes.

@@ -105,7 +105,10 @@ impl Turn {
     /// Names the function and its input: `add delta=3 (operation 2)`, `read, on read_ok value=3 #7 from seq-kv`, or `tick`.
     fn call(&self) -> String {
         let input = match &self.input {
-            Input::None => return self.function.as_ref().map_or("a turn", name).to_owned(),
+            Input::None => match &self.timer {
+                Some(timer) => format!("{timer} (timer)"),
+                None => return self.function.as_ref().map_or("a turn", name).to_owned(),
+            },
             Input::Restart => "restart".to_owned(),
             Input::Timeout(request) => format!("timeout of {} #{}", request.kind, request.id),
             Input::Message(Quote {
@@ -117,10 +120,9 @@ impl Turn {
                 content, id, peer, ..
             }) => format!("{content} #{id} from {peer}"),
         };
-        match (self.function.as_ref().map(name), &self.input) {
-            (Some(name), Input::Message(message)) if name == message.kind => input,
-            (Some(name), _) => format!("{name}, on {input}"),
-            (None, _) => input,
+        match self.function.as_ref().map(name) {
+            Some(name) if input.split(' ').next() != Some(name) => format!("{name}, on {input}"),
+            _ => input,
         }
     }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use glomer_checkers_core::history::OpType;
 use glomer_checkers_core::internal::{
-    Excerpt, ReasonExt, Subject, counted, error_in_words, listed, shortened,
+    Excerpt, Prominence, ReasonExt, Subject, Topic, counted, error_in_words, listed, shortened,
 };
 use glomer_checkers_core::verdict::Reason;
 use glomer_engine::internal::engine::epilogue::Epilogue;
@@ -27,11 +27,9 @@ use crate::explanation::facts::{
     CopiedRequest, Evidence, Fact, Request, StaleRead, Suspect, UnseenError,
 };
 use crate::explanation::index::traffic::Message;
-use crate::explanation::text::seconds;
+use crate::explanation::text::{seconds, without_middle_lines};
 use crate::printable::printable;
 
-/// Maximum number of quoted lines after a stray one.
-const MAX_LATER_LINES: usize = 12;
 /// Maximum number of characters of a body.
 const MAX_BODY: usize = 90;
 /// Maximum number of characters of an old and a new value that a sentence quotes.
@@ -67,7 +65,7 @@ pub(in crate::explanation) fn with_errors(
         reason.name_nodes([&*event.node]);
         reason = reason
             .conclude(&format!("{}.", text.trim_end_matches('.')))
-            .about(*delivery);
+            .with_subjects(*delivery);
     }
     reason
 }
@@ -99,6 +97,23 @@ fn with_evidence(mut reason: Reason, evidence: &Evidence<'_>, stall: &Stall) -> 
             ended.error.as_ref().map_or("no result".to_owned(), error_in_words)
         ),
 
+        Evidence::Topics(topics, messages) if messages.is_empty() => format!(
+            "No message has {}. Give `about` a field and a value as the messages have them.",
+            fields(topics)
+        ),
+        Evidence::Topics(topics, _) => {
+            let reason = reason.conclude(&format!("See the messages with {}.", fields(topics)));
+            return reason.with_subjects(evidence.subjects()).ranked(Prominence::Detail);
+        }
+        Evidence::Logged(log) => {
+            let heading = format!(
+                "In the turn at {}, in which it got that request, {} logged:",
+                seconds(log.time),
+                log.node
+            );
+            return with_quoted_lines(reason, &heading, &log.lines);
+        }
+
         Evidence::BrokenTurn(incident) => {
             let time = seconds(incident.time);
             let node = &incident.node;
@@ -114,7 +129,7 @@ fn with_evidence(mut reason: Reason, evidence: &Evidence<'_>, stall: &Stall) -> 
         Evidence::FirstReport(node, time) => format!("The first error of {node} was at {}.", seconds(*time)),
         Evidence::LastMessages(node, events) => return with_last_messages(reason, node, events),
         Evidence::LastPanic(panic) => last_panic(panic),
-        Evidence::StrayLines(lines) => return with_later_output(reason, lines),
+        Evidence::StrayLines(lines) => return with_quoted_lines(reason, "Its standard output then had:", lines),
 
         Evidence::FirstFailure(node, request) => format!("The first such failure at {node} was the {}.", cited(request)),
         Evidence::Loop(found) => format!("{found}."),
@@ -170,7 +185,7 @@ fn with_evidence(mut reason: Reason, evidence: &Evidence<'_>, stall: &Stall) -> 
     } else {
         reason.because(text, operations)
     };
-    reason.about(evidence.subjects())
+    reason.with_subjects(evidence.subjects())
 }
 
 fn with_last_messages(mut reason: Reason, node: &str, events: &[Cow<'_, NetEvent>]) -> Reason {
@@ -190,24 +205,26 @@ fn with_last_messages(mut reason: Reason, node: &str, events: &[Cow<'_, NetEvent
         let line = format!("  {time} #{} from {}{fate}: {body}", event.id, event.src);
         reason = reason
             .conclude(&line)
-            .about([Subject::Ended(event.id, event.time)]);
+            .with_subjects([Subject::Ended(event.id, event.time)]);
     }
     reason
 }
 
-/// A crash report has its error at the start or at the end.
-fn with_later_output(reason: Reason, lines: &[String]) -> Reason {
-    let mut lines = Vec::from_iter(lines.iter().map(|line| quoted(line)));
-    if lines.len() > MAX_LATER_LINES {
-        lines.splice(
-            MAX_LATER_LINES / 2..lines.len() - MAX_LATER_LINES / 2,
-            ["…".to_owned()],
-        );
-    }
-    let reason = reason.conclude("Its standard output then had:");
+fn with_quoted_lines(reason: Reason, heading: &str, lines: &[String]) -> Reason {
+    let lines = without_middle_lines(lines.iter().map(|line| quoted(line)).collect());
+    let reason = reason.conclude(heading);
     lines
         .iter()
         .fold(reason, |reason, line| reason.conclude(&format!("  {line}")))
+}
+
+/// Names topics as the fields of a message appear: `id=14 or token="a"`.
+fn fields(topics: &[Topic]) -> String {
+    let fields: Vec<String> = topics
+        .iter()
+        .map(|topic| format!("{}={}", topic.field, topic.value.to_json()))
+        .collect();
+    printable(&shortened(&fields.join(" or "), MAX_BODY))
 }
 
 fn works_when_healed(answers: &Answers, latency: Duration) -> String {
@@ -379,7 +396,7 @@ fn with_suspect(mut reason: Reason, suspect: &Suspect<'_>) -> Reason {
             for read in reads {
                 reason = reason
                     .conclude(&stale_read(read))
-                    .about([Subject::Sent(read.message)]);
+                    .with_subjects([Subject::Sent(read.message)]);
             }
             return reason.conclude(FRESH_READS);
         }
@@ -410,7 +427,7 @@ fn with_suspect(mut reason: Reason, suspect: &Suspect<'_>) -> Reason {
     };
     reason
         .conclude(&text)
-        .about(suspect.messages().into_iter().map(Subject::Sent))
+        .with_subjects(suspect.messages().into_iter().map(Subject::Sent))
 }
 
 fn fate_of_call(request: &Message<'_>, reply: Option<&Message<'_>>) -> String {

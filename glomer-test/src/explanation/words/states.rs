@@ -8,6 +8,8 @@ use crate::explanation::differences;
 
 /// Maximum number of characters of a state that is shown whole.
 const WHOLE: usize = 160;
+/// The same for a longer state without most items of its collections.
+const ABRIDGED: usize = 1_000;
 /// In states up to this length, a reader sees the differences without help.
 const OBVIOUS: usize = 40;
 /// Maximum number of characters of a differing value, and of all values at one path.
@@ -47,6 +49,16 @@ fn type_name(state: &str) -> &str {
     }
 }
 
+fn brief(state: &str) -> String {
+    if state.chars().count() <= WHOLE {
+        return state.to_owned();
+    }
+    match differences::abridged(state) {
+        Some(abridged) => shortened(&abridged, ABRIDGED),
+        None => shortened(state, WHOLE),
+    }
+}
+
 /// Returns lines with short states whole, and of long ones the first, and where they differ. `noun` is the
 /// word for a state, with a capital.
 pub(crate) fn compared(noun: &str, states: &[(String, String)]) -> Vec<String> {
@@ -59,7 +71,7 @@ pub(crate) fn compared(noun: &str, states: &[(String, String)]) -> Vec<String> {
     };
     let mut lines: Vec<String> = Vec::new();
     for (node, state) in &states[..shown] {
-        lines.push(format!("{noun} of {node}: {}", shortened(state, WHOLE)));
+        lines.push(format!("{noun} of {node}: {}", brief(state)));
     }
     if longest <= Some(OBVIOUS) || states.len() < 2 {
         return lines;

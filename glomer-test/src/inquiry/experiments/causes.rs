@@ -37,17 +37,12 @@ pub(super) fn causes(
     budget: &mut Budget<'_>,
 ) -> io::Result<Vec<Cause>> {
     let run = &trial.run;
-    let mut found = Vec::new();
-    let has_crash = has_restart(run) || !run.journal.crashes().is_empty();
-    if has_crash && (is_minimal || needs_each_fault(trial, budget)?) {
-        found.push(Cause::EachFault);
-    }
+    let index = Index::of_trial(trial, None);
+    let suspects = why.decisive_reason().map_or(Vec::new(), |reason| {
+        suspects(&Focus::new(reason), why.names_kill_of_all, &index)
+    });
 
-    let Some(reason) = why.decisive_reason() else {
-        return Ok(found);
-    };
-    let index = Index::new(run, &trial.plan, None);
-    let suspects = suspects(&Focus::new(reason), why.names_kill_of_all, &index);
+    let mut found = Vec::new();
     for of_kind in suspects.chunk_by(Suspect::is_like) {
         // Each of two copies may be enough for the failure, so the earlier suspects stay out, too.
         let taken_out: Vec<Cause> = of_kind.iter().map(Suspect::cause).collect();
@@ -59,6 +54,12 @@ pub(super) fn causes(
                 break;
             }
         }
+    }
+
+    // This comes last, because it may use up the budget of a large run.
+    let has_crash = has_restart(run) || !run.journal.crashes().is_empty();
+    if has_crash && (is_minimal || needs_each_fault(trial, budget)?) {
+        found.push(Cause::EachFault);
     }
     Ok(found)
 }

@@ -1,6 +1,7 @@
 //! Runs the experiments that explain a failure. None of them changes its verdict.
 
 mod causes;
+mod logged;
 mod routine_errors;
 mod stall;
 mod trail;
@@ -13,6 +14,7 @@ use glomer_checkers_core::verdict::Validity;
 use glomer_engine::internal::drivers::run::Run;
 
 use self::causes::causes;
+use self::logged::logged;
 use self::routine_errors::routine_errors;
 use self::stall::stall;
 use self::trail::trails;
@@ -42,7 +44,7 @@ pub(crate) fn before_shrinking(lab: &Lab<'_>, inquiry: &mut Inquiry, is_first_of
 pub(crate) fn after_shrinking(lab: &Lab<'_>, inquiry: &mut Inquiry, is_minimal: bool) {
     if let Some(limits) = lab.limits(&inquiry.trial) {
         let mut budget = Budget::new(lab, limits);
-        budget.begin_experiments(limits.after_shrinking());
+        budget.begin_experiments(limits.experiments);
         run(inquiry, is_minimal, &mut budget);
     }
 }
@@ -57,16 +59,21 @@ fn usual_limits(lab: &Lab<'_>, trial: &Trial) -> Limits {
 /// `is_minimal` says that shrinking has shown each operation and fault of the run to be needed.
 pub(super) fn run(inquiry: &mut Inquiry, is_minimal: bool, budget: &mut Budget<'_>) {
     let trial = &inquiry.trial;
-    // If runs differ, a second one says nothing about the first.
-    let is_repeatable = trial.can_run_again() && inquiry.unrepeatable.is_none();
     let has_failure = trial.validity() == Validity::False || trial.run.problem.is_some();
-    if !has_failure || !is_repeatable || trial.missed_target().is_some() {
+    if !has_failure || !trial.case.is_virtual() || trial.missed_target().is_some() {
         return;
     }
 
     // A full disk must not hide the failure.
     let mut error = None;
     let why = inquiry.explanation();
+    let logged = or_default(logged(trial, &why), &mut error);
+    // If runs differ, a second one says nothing about the first.
+    if !trial.can_run_again() || inquiry.unrepeatable.is_some() {
+        inquiry.experiments.logged = logged;
+        return;
+    }
+
     let causes = or_default(causes(trial, &why, is_minimal, budget), &mut error);
     let routine_errors = or_default(routine_errors(trial, budget), &mut error);
     let (stall, replayed) = or_default(stall(trial, &why, budget), &mut error).unzip();
@@ -75,6 +82,7 @@ pub(super) fn run(inquiry: &mut Inquiry, is_minimal: bool, budget: &mut Budget<'
         trails: or_default(trails(trial, &why, budget), &mut error),
         stall: stall.unwrap_or_default(),
         causes,
+        logged,
         turns: Turns::default(),
     };
 

@@ -42,10 +42,11 @@ pub(super) fn turns(
     };
     let failure = kind_of_failure(run, finding, reason);
 
-    // Beside a trail that reaches the wrong answer, and in a large run, only a few key turns are worth reading.
+    // Beside a trail that reaches the wrong answer, and in a large run without a topic, only a few key turns are worth reading.
     let trails = &inquiry.experiments.trails[..];
     let is_large = run.schedule.operations.len() > MAX_ROWS;
-    let needs_few = is_large || trails.first().is_some_and(Trail::reaches_witnesses);
+    let needs_few = is_large && trial.topics().is_empty()
+        || trails.first().is_some_and(Trail::reaches_witnesses);
     let needed = if (is_minimal || trial.rules.is_shrunk) && !is_large {
         needed_operations(run, trails)
     } else {
@@ -68,8 +69,8 @@ pub(super) fn turns(
         return Ok(None);
     };
 
-    let index = Index::new(run, &trial.plan, None);
-    let all = read::turns(&sightings, &run.schedule.nodes, index.traffic());
+    let index = Index::of_trial(trial, None);
+    let all = read::turns(&sightings, &index);
     let trails = match trails.first() {
         Some(trail) if trail.sight == Sight::Messages => &[],
         _ => trails,

@@ -8,6 +8,7 @@ use glomer_checkers_core::verdict::Reason;
 use glomer_engine::internal::drivers::run::Run;
 
 use crate::explanation::index::is_small;
+use crate::explanation::index::topics::Relevance;
 use crate::explanation::index::traffic::{Message, Traffic};
 use crate::explanation::saving_change::{SavingChange, changes};
 use crate::inquiry::Inquiry;
@@ -64,7 +65,7 @@ fn candidates(trial: &Trial, why: Option<&Reason>) -> Vec<SavingChange> {
     if run.journal.count() > MAX_EVENTS {
         return Vec::new();
     }
-    let traffic = Traffic::new(run, &trial.plan, |_| true);
+    let traffic = Traffic::new(run, &trial.plan, |_| true).about(trial.topics());
     let cited = why.map(Reason::operations).unwrap_or_default();
     let nodes = why.map(Reason::nodes).unwrap_or_default();
     let invoked = run
@@ -98,6 +99,7 @@ fn candidates(trial: &Trial, why: Option<&Reason>) -> Vec<SavingChange> {
         .enumerate()
         .filter_map(|(index, message)| {
             let rank = match (message.is_affected(), related.contains(&index)) {
+                _ if message.relevance == Relevance::OffTopic => return None,
                 // Nothing shows which of the operations of such a run the failure is about.
                 _ if cited.is_empty() && !message.is_dropped() && !leading.contains(&index) => {
                     return None;

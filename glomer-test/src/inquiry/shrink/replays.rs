@@ -73,7 +73,7 @@ impl<'a> Replays<'a> {
 
         let inquiry = &mut found.outcome;
         inquiry.original_passes_maelstrom = self.passes_maelstrom;
-        budget.begin_experiments(self.limits.after_shrinking());
+        budget.begin_experiments(self.limits.experiments);
         experiments::run(inquiry, found.is_smallest, &mut budget);
         // If runs differ, a valid one says nothing about a message.
         if !self.runner.runs_differ {
@@ -262,7 +262,7 @@ impl<'a> Replays<'a> {
         let whole = &whole.run.schedule;
         let mut found = Shrunk::new(whole, schedule, smallest, stop);
         if self.runner.runs_differ {
-            budget.begin_experiments(self.limits.after_shrinking());
+            budget.begin_experiments(self.limits.experiments);
             let Some((outcome, frequency)) = frequency::count(budget, run)? else {
                 return Ok(Err(NotShrunk::new(whole, stop)));
             };

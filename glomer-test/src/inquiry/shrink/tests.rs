@@ -53,6 +53,8 @@ fn long_schedule() -> Schedule {
 const WORK: u64 = 1_000_000;
 const LIMITS: Limits = Limits {
     work: WORK,
+    experiments: WORK,
+    time_of_experiments: Duration::MAX,
     patience: WORK,
     unit: 1_000,
     ends_when_readable: true,
@@ -622,4 +624,26 @@ fn only_the_command_shrink_continues_once_the_run_is_readable() {
         shrunk.unwrap().schedule.operations.len()
     };
     assert_eq!((size(true), size(false)), (3, 2));
+}
+
+#[test]
+fn a_run_that_is_hard_to_read_gets_many_seeds_whatever_its_original_has_cost() {
+    // With the seed of the original, the failure needs ten operations. With the fortieth seed, it needs one.
+    let fails = |schedule: &Schedule| match schedule.seed {
+        1 => (1..=10).all(|tenth| has(schedule, tenth * 40 - 1)),
+        40 => has(schedule, 39),
+        _ => false,
+    };
+    let limits = Limits {
+        unit: 2_000,
+        ..LIMITS
+    };
+    assert_eq!(
+        shrunk_within(limits, fails)
+            .unwrap()
+            .schedule
+            .operations
+            .len(),
+        1
+    );
 }

@@ -19,6 +19,7 @@ use glomer_engine::internal::period::FaultPeriod;
 
 use self::selection::Selection;
 use crate::explanation::index::slice::Slice;
+use crate::explanation::index::topics::Relevance;
 use crate::explanation::index::traffic::Traffic;
 use crate::explanation::index::{MAX_EVENTS, is_small};
 use crate::explanation::text::seconds;
@@ -42,6 +43,8 @@ pub struct Diagram<'a> {
     faults: Vec<&'a FaultPeriod>,
     /// The keys of the cited operations.
     keys: Vec<Edn>,
+    /// What each uncited operation has to do with the topics of the reason.
+    relevance: BTreeMap<usize, Relevance>,
     /// Number of columns of the terminal.
     width: usize,
     is_whole: bool,
@@ -80,6 +83,14 @@ impl<'a> Diagram<'a> {
         } else {
             Traffic::around(run, &report.plan, cited, |event| named.contains(&event.id))
         };
+        let traffic = traffic.about(report.topics());
+        let mut relevance = BTreeMap::new();
+        for message in &traffic.messages {
+            if let Some(operation) = message.operation.filter(|index| !cited.contains(index)) {
+                let known = relevance.entry(operation).or_default();
+                *known = message.relevance.max(*known);
+            }
+        }
         let faults = run.journal.faults().iter();
         let faults = faults.filter(|fault| !fault.changes.is_empty()).collect();
         let invoked = run.entries().filter(|op| cited.contains(&op.index));
@@ -89,6 +100,7 @@ impl<'a> Diagram<'a> {
                 .collect(),
             report,
             traffic,
+            relevance,
             faults,
             width,
             is_whole,
@@ -307,8 +319,11 @@ impl<'a> Diagram<'a> {
         operations
     }
 
-    /// Returns whether an operation uses a key of the cited ones, or `None` if either has no keys.
+    /// Returns whether an operation uses a key of the cited ones, or `None` if either has no keys. Topics count as keys.
     fn shares_key(&self, op: &Op) -> Option<bool> {
+        if self.relevance.get(&op.index) == Some(&Relevance::OffTopic) {
+            return Some(false);
+        }
         let own = self.report.plan.workload.keys_of(op);
         (!own.is_empty() && !self.keys.is_empty())
             .then(|| own.iter().any(|key| self.keys.contains(key)))

@@ -6,8 +6,8 @@ use std::path::Path;
 
 use glomer_engine::internal::drivers::node_errors::NodeErrors;
 use glomer_runtime::driver::NodeName;
+use glomer_test::internal::log_files::LOG;
 use glomer_test::internal::stored::folder::{self, NODE_LOGS};
-use glomer_test::internal::stored::logs::LOG;
 
 /// Links the logs that are not events, such as large ones, into `logs`. Returns the errors in all logs.
 pub(super) fn link(dir: &Path, logs: Option<&Path>, nodes: &[String]) -> io::Result<NodeErrors> {

@@ -127,7 +127,9 @@ pub(super) fn verdict(recorded: &Edn, summary: &RunSummary) -> Verdict {
         let mut subjects = summary.subjects.get(index).into_iter().flatten();
         for line in items(stored, "because").filter_map(Edn::name) {
             let line_subjects = subjects.next().into_iter().flatten();
-            reason = reason.because(line, []).about(line_subjects.copied());
+            reason = reason
+                .because(line, [])
+                .with_subjects(line_subjects.copied());
         }
         reason.name_nodes(items(stored, "nodes").filter_map(Edn::name));
         reason.mark(summary.marked.get(index).into_iter().flatten().copied());

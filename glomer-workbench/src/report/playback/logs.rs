@@ -5,7 +5,7 @@ use std::{fs, io};
 
 use glomer_checkers_core::internal::LineLimit;
 use glomer_runtime::internal::LogLine;
-use glomer_test::internal::stored::logs::TIMES;
+use glomer_test::internal::log_files::{TIMES, timed_lines};
 use serde::Serialize;
 
 use super::super::text::{printable, shorten};
@@ -90,25 +90,13 @@ fn read(path: &Path) -> io::Result<Option<Vec<(i64, String)>>> {
 }
 
 fn lines(log: &[u8], times: &str) -> Vec<(i64, String)> {
-    let marks = times.lines().filter_map(|line| {
-        let (time, length) = line.split_once(' ')?;
-        Some((time.parse::<i64>().ok()?, length.parse::<usize>().ok()?))
-    });
-    let marks: Vec<(i64, usize)> = marks.collect();
-    let mut end = 0;
-    let mut lines = Vec::new();
-    for line in log.split_inclusive(|byte| *byte == b'\n') {
-        end += line.len();
-        let mark = marks.partition_point(|(_, length)| *length < end);
-        let Some((time, _)) = marks.get(mark).or(marks.last()) else {
-            break;
-        };
+    let lines = timed_lines(log, times).map_while(|(time, line)| {
         let text = strip_ansi_escapes::strip(line);
         let text = String::from_utf8_lossy(&text);
-        lines.push((
-            *time,
+        Some((
+            time?,
             printable(&shorten(text.trim_end(), LONGEST)).into_owned(),
-        ));
-    }
-    lines
+        ))
+    });
+    lines.collect()
 }

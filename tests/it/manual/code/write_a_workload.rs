@@ -60,6 +60,7 @@ impl Workload for Jobs {
             return Verdict::new(true).figure("done-count", done.len());
         };
         let reason = Reason::new(format!("job {job} is lost"))
+            .about("job", job)
             .because("The queue accepted it, and nobody completed it.", [enqueue.invoked.index]);
         Verdict::new(false).because(reason)
     }

@@ -51,6 +51,7 @@ impl Workload for Tickets {
                     format!("{node} gave it to a client that asked at {}.", draw.invoked)
                 };
                 let reason = Reason::new(format!("ticket {ticket} was drawn twice"))
+                    .about("ticket", ticket)
                     .because(given(earlier), [earlier.invoked.index])
                     .because(given(draw), [draw.invoked.index]);
                 return Verdict::new(false).because(reason);

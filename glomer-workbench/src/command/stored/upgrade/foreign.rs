@@ -12,8 +12,8 @@ use glomer_engine::internal::engine::journal::Journal;
 use glomer_runtime::driver::NodeName;
 use glomer_test::internal::case::Case;
 use glomer_test::internal::judge::Trial;
+use glomer_test::internal::log_files::LOG;
 use glomer_test::internal::stored::folder::{self, NODE_LOGS, SCHEDULE};
-use glomer_test::internal::stored::logs::LOG;
 use glomer_test::internal::stored::stand_in;
 use glomer_test::internal::stored::summary::RunSummary;
 

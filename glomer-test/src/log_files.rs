@@ -21,6 +21,27 @@ pub fn times_text(marks: &[(Duration, u64)], origin: Duration) -> String {
     marks.iter().map(line).collect()
 }
 
+/// Splits a log into lines. Each gets the first time in `times` at which the log had that line.
+pub fn timed_lines<'a>(
+    log: &'a [u8],
+    times: &str,
+) -> impl Iterator<Item = (Option<i64>, &'a [u8])> + use<'a> {
+    let marks = times.lines().filter_map(|line| {
+        let (time, length) = line.split_once(' ')?;
+        Some((time.parse().ok()?, length.parse().ok()?))
+    });
+    let marks: Vec<(i64, usize)> = marks.collect();
+    let mut end = 0;
+    log.split_inclusive(|byte| *byte == b'\n').map(move |line| {
+        end += line.len();
+        let mark = marks.partition_point(|(_, length)| *length < end);
+        (
+            marks.get(mark).or(marks.last()).map(|(time, _)| *time),
+            line,
+        )
+    })
+}
+
 /// Writes the records of nodes in this process as the same files as for nodes that are processes.
 /// Times are measured from `origin`.
 ///

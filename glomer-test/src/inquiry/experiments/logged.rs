@@ -1,0 +1,61 @@
+//! Reads what a node logged in the turn in which it got a request that then failed.
+
+use std::io;
+
+use glomer_engine::internal::engine::problem::without_middle;
+
+use crate::checks::finding::{Finding, Kind};
+use crate::explanation::Explanation;
+use crate::explanation::collect::stuck::telling_request;
+use crate::explanation::experiments::TurnLog;
+use crate::explanation::index::Index;
+use crate::explanation::text::without_middle_lines;
+use crate::judge::Trial;
+use crate::log_files::timed_lines;
+
+/// Returns `None` if the failure is not about a failed request, or that turn logged nothing.
+pub(super) fn logged(trial: &Trial, why: &Explanation) -> io::Result<Option<TurnLog>> {
+    let Some((node, time)) = failing_turn(trial, why) else {
+        return Ok(None);
+    };
+    let Some(index) = trial
+        .run
+        .schedule
+        .nodes
+        .iter()
+        .position(|name| *name == node)
+    else {
+        return Ok(None);
+    };
+    let (log, times) = trial.logs.read(&trial.run, index)?;
+    let lines = timed_lines(&log, &times).filter(|(logged, _)| *logged == Some(time));
+    let lines = without_middle_lines(
+        lines
+            .map(|(_, line)| without_middle(String::from_utf8_lossy(line).trim()))
+            .collect(),
+    );
+    Ok((!lines.is_empty()).then_some(TurnLog { node, time, lines }))
+}
+
+fn failing_turn(trial: &Trial, why: &Explanation) -> Option<(String, i64)> {
+    let (reasons, decisive) = trial.ordered_reasons();
+    let finding = reasons.get(decisive)?;
+    let symptom = finding.first_symptom();
+    let is_of_request = match finding {
+        Finding::Unanswered { .. } | Finding::Dropped { .. } | Finding::Unusable(_) => true,
+        _ => {
+            finding.kind() == Kind::TooFewSucceeded
+                || symptom.is_some_and(|stuck| stuck.lacks.is_none())
+        }
+    };
+    if !is_of_request {
+        return None;
+    }
+
+    let first = *why.decisive_reason()?.operations().first()?;
+    let operation = trial.run.entries().find(|op| op.index == first)?;
+    let index = Index::of_trial(trial, symptom);
+    let traffic = index.traffic();
+    let request = &traffic.messages[telling_request(operation, symptom, traffic)?];
+    Some((request.sent.dest.to_string(), request.arrivals().next()?))
+}
