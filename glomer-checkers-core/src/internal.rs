@@ -1,6 +1,7 @@
 //! The items that the other crates of Glomer use. They are not part of the API, and may change in any
 //! version.
 
+pub use crate::bytes::{read_bytes, unpack};
 pub use crate::checker::exceptions::exceptions;
 pub use crate::checker::order::search::each_search;
 pub use crate::checker::set_full::SetOnlooker;

@@ -6,10 +6,10 @@
 
 #![doc(html_root_url = "https://docs.rs/glomer-checkers-core/latest")]
 
+mod bytes;
 pub mod checker;
 pub mod edn;
 pub mod history;
-pub mod input;
 #[doc(hidden)]
 pub mod internal;
 mod line_limit;

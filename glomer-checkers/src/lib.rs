@@ -44,8 +44,9 @@
 #![doc(html_root_url = "https://docs.rs/glomer-checkers/latest")]
 
 pub mod history;
+pub mod input;
 
 #[doc(hidden)]
 pub use glomer_checkers_core::internal;
 #[doc(inline)]
-pub use glomer_checkers_core::{checker, edn, input, objects, verdict};
+pub use glomer_checkers_core::{checker, edn, objects, verdict};

@@ -271,7 +271,7 @@ impl<'a> Reader<'a> {
                 }
                 Some(';') => {
                     let rest = &self.text[self.at..];
-                    self.at += rest.find('\n').unwrap_or(rest.len());
+                    self.at += rest.find(['\n', '\r']).unwrap_or(rest.len());
                 }
                 _ => return,
             }

@@ -7,6 +7,7 @@
 use std::cell::Cell;
 use std::io::Cursor;
 
+use heck::ToKebabCase;
 use serde::Serialize;
 use serde::de::{
     self, DeserializeOwned, DeserializeSeed, Deserializer, EnumAccess, IntoDeserializer,
@@ -159,7 +160,7 @@ fn named(op: &impl Serialize, value: &Edn) -> Option<Notation> {
         Edn::Map(entries) => entries.first()?.1.clone(),
         _ => Edn::Nil,
     };
-    Some(Notation::new(kebab(name), value))
+    Some(Notation::new(name.to_kebab_case(), value))
 }
 
 impl<T: Serialize + DeserializeOwned> NotedOutput for T {
@@ -228,19 +229,11 @@ fn keyed(value: Edn) -> Edn {
     }
 }
 
-/// Converts `CasOrCreate` and `cas_or_create` to `cas-or-create`.
-fn kebab(name: &str) -> String {
-    let mut text = String::with_capacity(name.len() + 2);
-    for (index, c) in name.char_indices() {
-        if c.is_uppercase() && index > 0 && !text.ends_with('-') {
-            text.push('-');
-        }
-        match c {
-            '_' => text.push('-'),
-            c => text.extend(c.to_lowercase()),
-        }
-    }
-    text
+/// Returns the variant or field that a function names. Stored runs may have `get-i-d` for `GetID`.
+fn find_name<'n>(names: &'n [&'static str], f: &str) -> Option<&'n &'static str> {
+    let letters = |name: &str| name.to_kebab_case().replace('-', "");
+    let exact = names.iter().find(|name| name.to_kebab_case() == f);
+    exact.or_else(|| names.iter().find(|name| letters(name) == letters(f)))
 }
 
 /// A recorded operation, which serde reads in the type of its workload.
@@ -293,7 +286,7 @@ impl<'de> Deserializer<'de> for Noted<'_> {
         variants: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value, Error> {
-        let variant = variants.iter().find(|variant| kebab(variant) == self.f);
+        let variant = find_name(variants, self.f);
         self.variant.set(variant.copied());
         match variant {
             Some(variant) => visitor.visit_enum(Variant {
@@ -302,7 +295,7 @@ impl<'de> Deserializer<'de> for Noted<'_> {
             }),
             None if self.f == PLAIN => json(self.value).deserialize_enum(name, variants, visitor),
             None => {
-                let names: Vec<String> = variants.iter().map(|name| kebab(name)).collect();
+                let names: Vec<String> = variants.iter().map(|name| name.to_kebab_case()).collect();
                 let names: Vec<&str> = names.iter().map(String::as_str).collect();
                 Err(de::Error::custom(unknown(self.f, &names)))
             }
@@ -315,7 +308,7 @@ impl<'de> Deserializer<'de> for Noted<'_> {
         fields: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value, Error> {
-        let field = fields.iter().find(|field| kebab(field) == self.f);
+        let field = find_name(fields, self.f);
         let mut json = match field {
             Some(field) if self.f != PLAIN => self.under(field)?,
             _ => self.plain()?,

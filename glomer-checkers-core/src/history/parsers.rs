@@ -40,7 +40,7 @@ fn parsers() -> Result<&'static Parsers, HistoryError> {
 }
 
 impl History {
-    /// Reads the history in a file or a folder. [`input`](crate::input) lists the supported files.
+    /// Reads the history in a file or a folder. The module `input` lists the supported files.
     /// For a log with a notation of its own, use `Reader`, which also returns its guesses.
     ///
     /// # Errors

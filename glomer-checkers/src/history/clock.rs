@@ -4,10 +4,18 @@ use std::borrow::Cow;
 
 use glomer_checkers_core::edn::Edn;
 use jiff::Timestamp;
+use jiff::civil::Date;
 use jiff::fmt::strtime::BrokenDownTime;
 
 /// The nanoseconds of a second.
 pub(super) const SECOND: i64 = 1_000_000_000;
+
+/// The forms of dates that have only one reading.
+#[rustfmt::skip]
+const DAYS: [&str; 12] = [
+    "%Y-%m-%d", "%Y/%m/%d", "%d-%b-%y", "%d-%b-%Y", "%d/%b/%Y", "%d %b %Y", "%d %B %Y",
+    "%b %d, %Y", "%B %d, %Y", "%b %d %Y", "%a, %d %b %Y", "%a %b %d %Y",
+];
 
 /// A time as a file has it.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -26,7 +34,8 @@ impl Time {
             Edn::Float(number) => number.is_finite().then_some(Time::Decimal(*number)),
             Edn::String(text) => {
                 let text = text.trim();
-                if !text.starts_with(|c: char| c.is_ascii_digit() || "+-.".contains(c)) {
+                let is_number = text.starts_with(|c: char| c.is_ascii_digit() || "+-.".contains(c));
+                if !is_number && !text.contains(':') {
                     return None;
                 }
                 let decimal = || Time::from_edn(&Edn::Float(text.replace(',', ".").parse().ok()?));
@@ -121,27 +130,29 @@ pub(super) fn timestamp(text: &str) -> Option<i64> {
 
 /// Reads the timestamps of loggers and spreadsheets, which bend RFC 3339. Default zone: UTC.
 fn loose_timestamp(text: &str) -> Option<Timestamp> {
-    let (date, time) = text.split_once(['T', 't', ' '])?;
-    let text = format!(
-        "{} {}",
-        date.replace('/', "-"),
-        // JavaScript and Java write a narrow space before AM and PM.
-        time.trim().replace(',', ".").replace('\u{202f}', " ")
-    );
-    let formats = [
-        "%Y-%m-%d %I:%M:%S%.f %p",
-        "%Y-%m-%d %I:%M %p",
-        "%Y-%m-%d %H:%M:%S%.f",
-        "%Y-%m-%d %H:%M",
-    ];
-    let (parsed, length) = formats
+    // JavaScript and Java write a narrow space before AM and PM.
+    let text = text.replace('\u{202f}', " ");
+    DAYS.into_iter().find_map(|format| {
+        let (day, length) = BrokenDownTime::parse_prefix(format, &text).ok()?;
+        let time = text[length..].strip_prefix(['T', 't', ' ', ',', ':'])?;
+        on_day(day.to_date().ok()?, &time.trim().replace(',', "."))
+    })
+}
+
+fn on_day(day: Date, text: &str) -> Option<Timestamp> {
+    let formats = ["%I:%M:%S%.f %p", "%I:%M %p", "%H:%M:%S%.f", "%H:%M"];
+    let (time, length) = formats
         .into_iter()
-        .find_map(|format| BrokenDownTime::parse_prefix(format, &text).ok())?;
+        .find_map(|format| BrokenDownTime::parse_prefix(format, text).ok())?;
     // Digits beyond nanoseconds may come first.
     let rest = text[length..].trim_start_matches(|c: char| c.is_ascii_digit());
-    format!("{}{}", parsed.to_datetime().ok()?, offset(rest.trim())?)
-        .parse()
-        .ok()
+    format!(
+        "{}{}",
+        day.to_datetime(time.to_time().ok()?),
+        offset(rest.trim())?
+    )
+    .parse()
+    .ok()
 }
 
 /// Rewrites a zone such as `GMT +2` or `+0200 CEST` as an offset of ISO 8601.

@@ -9,10 +9,15 @@ use jiff::civil::Date;
 
 use super::clock::{Time, timestamp};
 
-/// The indices of the year, the month and the day among the numbers of a date.
-type Order = [usize; 3];
+/// The orders of year, month and day, each with a short and a long year.
+const ORDERS: [[&str; 2]; 3] = [
+    ["%m/%d/%y", "%m/%d/%Y"],
+    ["%d/%m/%y", "%d/%m/%Y"],
+    ["%y/%m/%d", "%Y/%m/%d"],
+];
 
-const ORDERS: [Order; 3] = [[2, 0, 1], [2, 1, 0], [0, 1, 2]];
+/// A date in each of the [`ORDERS`] that it fits.
+type Readings = [Option<Date>; 3];
 
 /// The dates in a column that are not timestamps by themselves.
 #[derive(Debug, Default)]
@@ -21,9 +26,9 @@ pub(super) struct Dates {
     /// Whether the column also has timestamps or numbers.
     pub(super) has_other_times: bool,
     /// The dates by their separator. A merged log may have `14.03.2026` beside `4/1/2026`, with another order.
-    days: BTreeMap<char, BTreeSet<[i16; 3]>>,
+    days: BTreeMap<char, BTreeSet<Readings>>,
     /// Caches [`orders`](Self::orders) once the column is complete.
-    orders: OnceCell<Option<BTreeMap<char, Order>>>,
+    orders: OnceCell<Option<BTreeMap<char, usize>>>,
 }
 
 impl Dates {
@@ -33,7 +38,7 @@ impl Dates {
             self.days
                 .entry(cell.separator)
                 .or_default()
-                .insert(cell.numbers);
+                .insert(cell.readings);
         }
     }
 
@@ -47,7 +52,7 @@ impl Dates {
     }
 
     /// Returns the day of a column that has no other. Each reading then puts its times in the same order.
-    pub(super) fn only_day(&self) -> Option<[i16; 3]> {
+    pub(super) fn only_day(&self) -> Option<Readings> {
         let mut days = self.days.values().flatten();
         let first = days.next()?;
         (days.next().is_none() && !self.has_other_times).then_some(*first)
@@ -56,16 +61,13 @@ impl Dates {
     /// Reads a date of this column.
     pub(super) fn read(&self, value: &Edn) -> Option<Time> {
         let cell = split(value)?;
-        let date = date(cell.numbers, *self.orders()?.get(&cell.separator)?)?;
+        let date = cell.readings[*self.orders()?.get(&cell.separator)?]?;
         timestamp(&format!("{date} {}", cell.time)).map(Time::Stamp)
     }
 
     /// Returns the order for each separator, if each has one.
-    fn orders(&self) -> Option<&BTreeMap<char, Order>> {
-        let any_order = || {
-            let day = self.only_day()?;
-            ORDERS.into_iter().find(|order| date(day, *order).is_some())
-        };
+    fn orders(&self) -> Option<&BTreeMap<char, usize>> {
+        let any_order = || self.only_day()?.iter().position(Option::is_some);
         let orders = self
             .days
             .iter()
@@ -75,13 +77,11 @@ impl Dates {
 }
 
 /// Returns an order that reads all these dates, unless another one reads them differently.
-fn order(days: &BTreeSet<[i16; 3]>) -> Option<Order> {
-    let mut readings = ORDERS.into_iter().filter_map(|order| {
-        let dates = days.iter().map(|numbers| date(*numbers, order));
-        Some((order, dates.collect::<Option<Vec<Date>>>()?))
-    });
-    let (order, dates) = readings.next()?;
-    readings.all(|(_, other)| other == dates).then_some(order)
+fn order(days: &BTreeSet<Readings>) -> Option<usize> {
+    let mut orders = (0..ORDERS.len()).filter(|&order| days.iter().all(|day| day[order].is_some()));
+    let first = orders.next()?;
+    let agrees = |other: usize| days.iter().all(|day| day[other] == day[first]);
+    orders.all(agrees).then_some(first)
 }
 
 /// Returns whether a value has the form of a date with a time of day.
@@ -89,9 +89,9 @@ pub(super) fn is_date(value: &Edn) -> bool {
     split(value).is_some()
 }
 
-/// The three numbers of a date, and the time of day after them.
+/// A date, and the time of day after it.
 struct Cell<'a> {
-    numbers: [i16; 3],
+    readings: Readings,
     separator: char,
     time: &'a str,
 }
@@ -99,17 +99,12 @@ struct Cell<'a> {
 fn split(value: &Edn) -> Option<Cell<'_>> {
     let (day, time) = value.name()?.trim().split_once(' ')?;
     let separator = day.chars().find(|sign| ['/', '.', '-'].contains(sign))?;
-    let mut numbers = day.trim_end_matches(',').splitn(3, separator);
-    let mut next = || numbers.next()?.parse().ok();
-    Some(Cell {
-        numbers: [next()?, next()?, next()?],
+    let day = day.trim_end_matches(',').replace(separator, "/");
+    let read = |format: &str| Date::strptime(format, &day).ok();
+    let readings = ORDERS.map(|[short, long]| read(short).or_else(|| read(long)));
+    (readings != [None; 3]).then_some(Cell {
+        readings,
         separator,
         time,
     })
-}
-
-fn date(numbers: [i16; 3], order: Order) -> Option<Date> {
-    let [year, month, day] = order.map(|index| numbers[index]);
-    let year = if year < 100 { 2000 + year } else { year };
-    Date::new(year, month.try_into().ok()?, day.try_into().ok()?).ok()
 }

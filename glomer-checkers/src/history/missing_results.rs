@@ -7,13 +7,13 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use glomer_checkers_core::edn::Edn;
-use glomer_checkers_core::input;
 use glomer_checkers_core::internal::entries::step;
 use rustc_hash::FxHashMap;
 
 use super::collect::Collected;
 use super::entry::{NO_RESULT, Op, OpType, Process, lacks_result};
 use super::jepsen_log;
+use crate::input;
 
 const TEXT_HISTORY: &str = "history.txt";
 

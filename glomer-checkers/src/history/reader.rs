@@ -5,7 +5,6 @@ use std::{fmt, io};
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{History, HistoryError};
-use glomer_checkers_core::input;
 use glomer_checkers_core::internal::entries::Parsers;
 
 use super::collect::{Collected, Collector};
@@ -14,6 +13,7 @@ use super::entry::{OpType, is_transaction, plain_name};
 use super::recording::Recording;
 use super::source::Source;
 use super::{etcd, jepsen_log};
+use crate::input;
 
 /// The maximum number of lines before the first operation of a log of Jepsen.
 const LOG_HEAD: usize = 10_000;
@@ -53,7 +53,7 @@ const LOG_HEAD: usize = 10_000;
 /// each possible meaning, and gives no verdict if the verdicts differ.
 ///
 /// - The usual field names are known in any spelling, even in nested objects. A table may use commas, tabs or semicolons.
-///   A file may be UTF-8 or UTF-16, with or without a byte-order mark.
+///   A file may be UTF-8, or UTF-16 with a byte-order mark.
 /// - Lines about faults, lines of plain text and a truncated last line are left out, each with a warning.
 /// - If the values of an unread key such as `node` differ, a valid log ends with "Valid, but …", because it might be invalid
 ///   when checked separately for each value. `--field ignore=node` says that the key does not matter.
@@ -92,7 +92,8 @@ const LOG_HEAD: usize = 10_000;
 /// # Times
 ///
 /// - Times are numbers in any unit, or timestamps such as `2026-12-24T01:51:44.125Z`. A timestamp may end with an
-///   offset, such as `+02:00`, `GMT +2` or `UTC-5:30`. Default zone: UTC.
+///   offset, such as `+02:00`, `GMT +2` or `UTC-5:30`. Default zone: UTC. The month may be an English name, as in
+///   `24 Dec 2026 01:51:44`, `Dec 24, 2026 1:51:44 AM` or `24-Dec-26 01:51`.
 /// - A date such as `3/14/2026 10:00:01` is read if its column shows which number is the day, or if the log has only one day.
 ///   A column with `3/4/2026` and `3/5/2026` is refused. In a spreadsheet, give it the format `yyyy-mm-dd hh:mm:ss.000`.
 /// - Beside a duration, a time is an interval: `10:00:01` is any moment in that second. The same holds for whole minutes,

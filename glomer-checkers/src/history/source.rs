@@ -107,6 +107,11 @@ impl<'a> Source<'a> {
     pub(super) fn each(&self, visit: &mut Visit<'_>) -> Result<LeftOut, HistoryError> {
         let mut cursor = Cursor {
             text: &self.text,
+            line_end: if self.text.contains('\n') {
+                b'\n'
+            } else {
+                b'\r'
+            },
             at: 0,
             line: self.first_line,
             last_line: 0,
@@ -196,6 +201,7 @@ impl<'a> Source<'a> {
 /// Counts lines and entries while a reader moves forward through the input.
 struct Cursor<'a> {
     text: &'a str,
+    line_end: u8,
     at: usize,
     line: u32,
     /// The line of the last entry.
@@ -206,7 +212,7 @@ struct Cursor<'a> {
 impl Cursor<'_> {
     fn line_at(&mut self, at: usize) -> u32 {
         let passed = self.text.as_bytes()[self.at..at].iter();
-        self.line += passed.filter(|byte| **byte == b'\n').count() as u32;
+        self.line += passed.filter(|byte| **byte == self.line_end).count() as u32;
         self.at = at;
         self.line
     }

@@ -27,19 +27,17 @@ impl Table {
     pub(super) fn find(text: &str) -> Option<Table> {
         let mut start = 0;
         // Exports have a title or empty lines above the table.
-        for line in text.split_inclusive('\n').take(TITLE_LINES) {
+        for line in text.split_inclusive(['\n', '\r']).take(2 * TITLE_LINES) {
             if line.starts_with(['{', '[', '(', ':']) {
                 return None;
             }
-            let count = |separator: &u8| line.matches(char::from(*separator)).count();
-            let separator = SEPARATORS.into_iter().max_by_key(count)?;
-            let row = rows(line, separator)
-                .into_records()
-                .next()
-                .transpose()
-                .ok()?;
-            let cells = row.iter().flatten();
-            let names: Vec<String> = cells
+            let readings = SEPARATORS.into_iter().map(|separator| {
+                let row = rows(line, separator).into_records().flatten().next();
+                (separator, row.unwrap_or_default())
+            });
+            let (separator, row) = readings.max_by_key(|(_, row)| row.len())?;
+            let names: Vec<String> = row
+                .iter()
                 .map(|name| name.trim().trim_matches('"').to_owned())
                 .collect();
             start += line.len();

@@ -33,12 +33,15 @@ fn encodings_and_gzip_are_detected() {
         ("a byte-order mark", with_mark.clone().into_bytes()),
         ("UTF-16LE with a mark", utf16(&with_mark, u16::to_le_bytes)),
         ("UTF-16BE with a mark", utf16(&with_mark, u16::to_be_bytes)),
-        ("UTF-16LE", utf16(PLAIN, u16::to_le_bytes)),
-        ("UTF-16BE", utf16(PLAIN, u16::to_be_bytes)),
         ("lines of Windows", PLAIN.replace('\n', "\r\n").into_bytes()),
-        ("lines of old Macs", PLAIN.replace('\n', "\r").into_bytes()),
+        (
+            "lines of old Macs",
+            format!("; a comment\n{PLAIN}")
+                .replace('\n', "\r")
+                .into_bytes(),
+        ),
         ("gzip", gzip(PLAIN.as_bytes())),
-        ("gzip twice", gzip(&gzip(with_mark.as_bytes()))),
+        ("gzip of UTF-16", gzip(&utf16(&with_mark, u16::to_le_bytes))),
     ] {
         let text = decode(bytes).unwrap_or_else(|error| panic!("{how}: {error}"));
         assert_eq!(text.parse::<History>().as_ref(), Ok(&plain), "{how}");
@@ -49,16 +52,19 @@ fn encodings_and_gzip_are_detected() {
 fn unreadable_files_are_errors_with_a_solution() {
     for (bytes, message) in [
         (
-            b"PK\x03\x04...".as_slice(),
-            "a zip archive: unpack it first",
+            b"PK\x03\x04\x14\0".as_slice(),
+            "line 1 is not text in UTF-8",
         ),
-        (b"BZh91AY", "`bzip2 -d`"),
+        (
+            &utf16("{:f :read}", u16::to_le_bytes),
+            "line 1 is not text in UTF-8",
+        ),
+        (b"\xff\xfe{\0:", "line 1 is not text in UTF-8"),
         (
             b"{:f :read}\n{:error \"caf\xe9\"}",
-            "line 2 has the byte 0xE9",
+            "line 2 is not text in UTF-8",
         ),
         (b"\x1f\x8b\x08damaged", "damaged gzip file"),
-        (b"\xff\xfe{\0:", "neither UTF-8 nor whole UTF-16"),
     ] {
         let error = decode(bytes.to_vec()).unwrap_err();
         assert!(error.contains(message), "{error}");

@@ -10,6 +10,7 @@ enum Op {
     Read,
     Write(Option<u64>),
     Swap(u64, u64),
+    GetID,
     CasOrCreate { from: Option<String>, to: String },
 }
 
@@ -44,6 +45,12 @@ fn operations_are_noted_by_their_variants_and_read_back() {
     assert_eq!(noted(&Op::Read), "read nil");
     assert_eq!(noted(&Op::Write(Some(3))), "write 3");
     assert_eq!(noted(&Op::Write(None)), "write nil");
+    assert_eq!(noted(&Op::GetID), "get-id nil");
+    // Stored runs have a hyphen before each capital.
+    assert_eq!(
+        NotedOp::read(&Notation::new("get-i-d", Edn::Nil)),
+        Ok(Op::GetID)
+    );
     assert_eq!(noted(&Op::Swap(1, 2)), "swap [1 2]");
     let cas = Op::CasOrCreate {
         from: None,
@@ -129,7 +136,7 @@ fn an_unknown_operation_is_an_error() {
     let error = read("cas").unwrap_err();
     assert_eq!(
         error,
-        "unknown operation `cas`, expected one of: read, write, swap, cas-or-create"
+        "unknown operation `cas`, expected one of: read, write, swap, get-id, cas-or-create"
     );
     assert!(read("swap").is_err());
 }

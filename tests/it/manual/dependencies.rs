@@ -108,7 +108,7 @@ fn tests_and_the_command_add_no_feature_to_what_is_built_already() {
 #[test]
 fn tests_build_nothing_that_only_reads_logs() {
     let [tests, command] = ["glomer-test", "glomer-workbench"].map(built_with);
-    for name in ["glomer-checkers ", "csv ", "jiff "] {
+    for name in ["glomer-checkers ", "csv ", "encoding_rs ", "jiff "] {
         let has = |built: &BTreeSet<String>| built.iter().any(|package| package.starts_with(name));
         assert!(has(&command) && !has(&tests), "{name}");
     }

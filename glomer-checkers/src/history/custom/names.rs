@@ -1,6 +1,7 @@
 //! The fields of custom logs, their usual names, and the names that the user gives.
 
 use glomer_checkers_core::edn::Edn;
+use heck::ToSnakeCase;
 use rustc_hash::FxHashMap;
 
 use super::words::{
@@ -177,16 +178,10 @@ impl Field {
 
 /// Splits a name such as `start_ns`, `startNs` or `start (ns)` into words in lower case.
 pub(super) fn words(name: &str) -> Vec<String> {
-    let mut spaced = String::new();
-    let mut follows_lower = false;
-    for c in name.chars() {
-        if c.is_uppercase() && follows_lower {
-            spaced.push(' ');
-        }
-        follows_lower = c.is_lowercase();
-        spaced.push(if c.is_alphanumeric() { c } else { ' ' });
-    }
-    spaced.split_whitespace().map(str::to_lowercase).collect()
+    name.to_snake_case()
+        .split_terminator('_')
+        .map(str::to_owned)
+        .collect()
 }
 
 /// Returns the nanoseconds of the unit with this name.

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 
 use glomer_checkers_core::edn::Edn;
+use wildmatch::WildMatchPattern;
 
 /// What a word says about the outcome of an operation. Of several words in an entry, the greatest
 /// counts.
@@ -158,16 +159,9 @@ pub(super) fn http_meaning(word: &str) -> Option<Meaning> {
 /// Returns whether a word is the given one, in which `*` stands for any text. Without a letter, `*`
 /// stands for itself, because logs use it as a word, too.
 pub(super) fn matches(given: &str, word: &str) -> bool {
-    let ends = given.split_once('*').zip(given.rsplit_once('*'));
-    let (first, last) = match ends {
-        Some(((first, _), (_, last))) if given.contains(char::is_alphabetic) => (first, last),
-        _ => return given == word,
-    };
-    let inner = word.strip_circumfix(first, last);
-    let mut parts = given[first.len()..given.len() - last.len()].split('*');
-    inner
-        .and_then(|inner| parts.try_fold(inner, |rest, part| Some(rest.split_once(part)?.1)))
-        .is_some()
+    // `?` is no wildcard, and words have no control characters.
+    let is_pattern = given.contains('*') && given.contains(char::is_alphabetic);
+    given == word || is_pattern && WildMatchPattern::<'*', '\0'>::new(given).matches(word)
 }
 
 /// Lists the first few of some names, and the number of the others.

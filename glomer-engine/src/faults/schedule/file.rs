@@ -8,7 +8,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use glomer_checkers_core::edn::Edn;
-use glomer_checkers_core::input::read_within;
+use glomer_checkers_core::internal::read_bytes;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::ser::Formatter;
@@ -176,8 +176,9 @@ impl Schedule {
     pub fn open(file: impl AsRef<Path>) -> io::Result<Schedule> {
         let file = file.as_ref();
         let named = |error: &dyn Display| io::Error::other(format!("{}: {error}", file.display()));
-        let text = read_within(MAX_FILE_BYTES, file).map_err(|error| named(&error))?;
-        read(&text, file).map_err(|error| named(&error))
+        let bytes = read_bytes(MAX_FILE_BYTES, file).map_err(|error| named(&error))?;
+        let text = str::from_utf8(&bytes).map_err(|_| named(&"save the file as UTF-8"))?;
+        read(text.trim_prefix('\u{feff}'), file).map_err(|error| named(&error))
     }
 
     /// Reads a schedule from the JSON of a file.

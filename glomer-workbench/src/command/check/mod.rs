@@ -17,9 +17,9 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use glomer_checkers::history::Recording;
+use glomer_checkers::input::history_in;
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::History;
-use glomer_checkers_core::input::history_in;
 use glomer_checkers_core::internal::VerdictExt;
 use glomer_checkers_core::objects::{self, Object};
 use glomer_engine::internal::Workloads;

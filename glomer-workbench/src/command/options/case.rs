@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::ArgAction;
+use glomer_checkers::input::read_within;
 use glomer_checkers_core::checker::{Availability, ConsistencyModel};
-use glomer_checkers_core::input::read_within;
 use glomer_engine::faults::schedule::Schedule;
 use glomer_engine::faults::{Faults, LinkKind, MessageChange};
 use glomer_engine::internal::limits::{MAX_FILE_BYTES, MAX_NODES};

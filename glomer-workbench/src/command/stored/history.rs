@@ -5,9 +5,9 @@ use std::io::{self, BufReader};
 use std::path::{Path, PathBuf};
 
 use glomer_checkers::history::read_lines;
+use glomer_checkers::input::history_in;
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{History, OpType};
-use glomer_checkers_core::input::history_in;
 use glomer_checkers_core::verdict::{Validity, Verdict};
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;

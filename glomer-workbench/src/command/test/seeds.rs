@@ -4,7 +4,7 @@ use std::io;
 use std::ops::Range;
 use std::path::Path;
 
-use glomer_checkers_core::input::read_within;
+use glomer_checkers::input::read_within;
 use glomer_engine::internal::limits::MAX_FILE_BYTES;
 
 use crate::command::options::Selection;

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::{fs, io};
 
 use glomer_checkers::history::Reader;
-use glomer_checkers_core::input::history_in;
+use glomer_checkers::input::history_in;
 use glomer_checkers_core::objects::{self, Expected, Object};
 use glomer_checkers_core::verdict::Validity;
 use glomer_engine::internal::drivers::run::Run;

@@ -12,7 +12,7 @@ use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
-use glomer_checkers_core::input;
+use glomer_checkers::input;
 use glomer_engine::internal::engine::journal::{EventKind, Journal, NetEvent};
 use glomer_runtime::driver::{is_client, is_service};
 use glomer_runtime::sim::Dropped;
