@@ -29,7 +29,7 @@ pub fn listed(names: &[&str]) -> String {
     }
 }
 
-/// Returns the warning of a check that is not exact, or that reached its limit.
+/// Returns the sentence for a check that is not exact, or that gave up.
 pub(crate) fn not_proved(claim: &str, reason: &str) -> String {
     format!("the checker found no anomaly, but did not prove that {claim}: {reason}")
 }

@@ -1,5 +1,6 @@
 //! Checks counters: a read must return a sum that the additions can give.
 
+mod order;
 mod sums;
 
 use std::collections::BTreeMap;
@@ -24,7 +25,7 @@ const MAX_SUMS: usize = 1_000;
 const IMPOSSIBLE: &str = "a read returned an impossible sum";
 
 /// The meaning of an operation for a counter.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum CounterOp {
     /// The operation adds this number, which may be negative.
     Add(i64),
@@ -150,8 +151,9 @@ pub fn counter<Op, Output>(
 /// that of all additions acknowledged by then, and of any others that had begun. Jepsen's `counter`
 /// checks only the bounds of these sums.
 ///
-/// Each read is checked by itself. If the additions give too many sums to try, only the bounds are
-/// checked, and the verdict has a warning.
+/// The reads must also agree with each other: the counter must be [`linearizable`](super::linearizable),
+/// so an addition that one read has shown counts for all later reads. If there are too many orders to
+/// try, the verdict is unknown.
 ///
 /// `what` returns the meaning of each operation for the counter. Unlike [`counter`], it may return
 /// reads at any time. Do not use this checker for counters whose reads may lag behind.
@@ -192,7 +194,7 @@ pub fn counter_at_any_time<Op, Output>(
     history: &TypedHistory<Op, Output>,
     what: impl Fn(&Operation<Op, Output>) -> Option<CounterOp>,
 ) -> Verdict {
-    let (adds, reads) = adds_and_reads(history, what);
+    let (adds, reads) = adds_and_reads(history, &what);
     // The times at which the least and the greatest possible sum change, and by how much.
     let mut changes = Vec::new();
     for add in &adds {
@@ -249,7 +251,7 @@ pub fn counter_at_any_time<Op, Output>(
         ));
     }
     let Some((read, sum, min, max)) = wrong.first() else {
-        return warn_of_limit(verdict, &possible);
+        return order::with_order(verdict, history, what);
     };
     if (min..=max).contains(&sum) {
         let reason = between_sums(history, &adds, read);
@@ -299,12 +301,17 @@ pub(crate) fn with_lagging_reads<Op, Output>(
             for add in &mut adds {
                 add.required = None;
             }
-            let mut possible = sums::are_possible(&adds, &reads);
+            let possible = sums::are_possible(&adds, &reads);
             let Some(wrong) = possible.iter().position(|answer| *answer == Some(false)) else {
                 // The verdict already has the proof for final reads.
-                let mut reads = reads.iter();
-                possible.retain(|_| reads.next().is_some_and(|read| !read.is_final));
-                return warn_of_limit(verdict, &possible);
+                let mut answers = reads.iter().zip(possible);
+                if answers.all(|(read, answer)| read.is_final || answer.is_some()) {
+                    return verdict;
+                }
+                return verdict.given_up(not_proved(
+                    "each read is a sum of additions",
+                    "the search reached its step limit. Add smaller numbers",
+                ));
             };
             between_sums(history, &adds, &reads[wrong])
         }
@@ -347,19 +354,6 @@ fn adds_and_reads<Op, Output>(
     }
     reads.sort_by_key(|read| read.end);
     (adds, reads)
-}
-
-fn warn_of_limit(verdict: Verdict, possible: &[Option<bool>]) -> Verdict {
-    match possible.iter().filter(|answer| answer.is_none()).count() {
-        0 => verdict,
-        unproved => verdict.warn(not_proved(
-            "each read is a sum of additions",
-            &format!(
-                "the search reached its step limit, so it checked only the bounds of {}",
-                counted(unproved, "read")
-            ),
-        )),
-    }
 }
 
 /// Returns the reason for a read that lies within its bounds, but that no additions sum to.
@@ -551,11 +545,10 @@ fn only_addition<'h, Op, Output>(
     size: i128,
 ) -> Option<Addition<'h, Op, Output>> {
     let &(addition, delta) = added.iter().find(|(_, delta)| delta.abs() == size)?;
-    let has_one_sign = added.iter().all(|(_, other)| other * delta >= 0);
-    (has_one_sign && has_one_subset(added, delta)).then_some((addition, delta))
+    has_one_subset(added, delta).then_some((addition, delta))
 }
 
-/// Returns whether exactly one set of additions is known to have this sum.
+/// Returns whether exactly one set of additions is known to have this sum, and none its opposite.
 fn has_one_subset<Op, Output>(added: &[Addition<'_, Op, Output>], wanted: i128) -> bool {
     // For each sum, whether several sets have it.
     let mut sums: BTreeMap<i128, bool> = BTreeMap::from([(0, false)]);
@@ -570,7 +563,7 @@ fn has_one_subset<Op, Output>(added: &[Addition<'_, Op, Output>], wanted: i128) 
             return false;
         }
     }
-    sums.contains_key(&wanted)
+    sums.contains_key(&wanted) && !sums.contains_key(&-wanted)
 }
 
 /// Adds the number of further wrong reads to the reason for the first one.

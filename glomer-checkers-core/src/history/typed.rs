@@ -106,6 +106,25 @@ impl<Op, Output> Operation<Op, Output> {
     pub fn precedes(&self, other: &Self) -> bool {
         self.completed.is_some_and(|end| end < other.invoked)
     }
+
+    /// Returns the operation in the types of a model, without its error.
+    pub(crate) fn with<O, P>(&self, op: O, output: impl FnOnce(&Output) -> P) -> Operation<O, P> {
+        Operation {
+            process: self.process,
+            op,
+            invoked: self.invoked,
+            completed: self.completed,
+            outcome: match &self.outcome {
+                Outcome::Ok(value) => Outcome::Ok(output(value)),
+                Outcome::Fail => Outcome::Fail,
+                Outcome::Info => Outcome::Info,
+            },
+            error: None,
+            partial: None,
+            is_final: self.is_final,
+            sent_to: self.sent_to.clone(),
+        }
+    }
 }
 
 /// All operations of a run, in the order in which they began.

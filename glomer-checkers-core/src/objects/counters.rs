@@ -11,7 +11,7 @@ use crate::verdict::{Lack, Reason, Validity, Verdict};
 ///
 /// If any reads are marked as final, these must be exact, while earlier reads may lag behind. This is
 /// the rule for runs of the workbench and for Maelstrom. In a history of
-/// another tool without final reads, checks that each read was possible at its time.
+/// another tool without final reads, checks that the counter is linearizable.
 pub fn counter(history: &TypedHistory<AddOrRead, Edn>) -> Verdict {
     with_nil_warning(check(history), history, |op| *op == AddOrRead::Read, "0")
 }

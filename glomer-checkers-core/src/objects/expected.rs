@@ -21,6 +21,18 @@ pub struct Expected {
     /// Whether each register may begin with any value, as in a store that was not empty. Default:
     /// `false`.
     pub unknown_initial_values: bool,
+    /// What a read of null from a register means. By default, the register had no value. But Jepsen's notation
+    /// leaves that open for a single register and `multi-register`, so a verdict that depends on it is unknown.
+    pub nil_reads: Option<NilRead>,
+}
+
+/// The meaning of a read of null from a register.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum NilRead {
+    /// The register had no value.
+    Empty,
+    /// The result was not recorded, as in Knossos.
+    Unknown,
 }
 
 impl Default for Expected {
@@ -31,6 +43,7 @@ impl Default for Expected {
             initial_value: Edn::Nil,
             is_initial_value_given: false,
             unknown_initial_values: false,
+            nil_reads: None,
         }
     }
 }

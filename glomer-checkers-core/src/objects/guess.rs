@@ -87,6 +87,7 @@ pub fn likely(history: &History) -> Vec<&'static str> {
     } else if has("add") && has_only(&["add", "read"]) {
         match history.client_ops().find(|op| returned(op)) {
             Some(read) if read.value.as_seq().is_some() => vec!["g-set"],
+            Some(_) if history.client_ops().any(subtracts) => vec!["pn-counter", "g-counter"],
             Some(_) => vec!["g-counter", "pn-counter"],
             None => vec!["g-set", "g-counter", "pn-counter"],
         }
@@ -128,6 +129,10 @@ const REGISTERS: [&str; 14] = [
     "decr",
     "decrement",
 ];
+
+fn subtracts(op: &Op) -> bool {
+    op.f == "add" && matches!(op.value, Edn::Int(..0))
+}
 
 fn returned(op: &Op) -> bool {
     op.f == "read" && op.kind == OpType::Ok && !op.value.is_nil()

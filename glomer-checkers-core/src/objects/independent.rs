@@ -37,7 +37,7 @@ pub(super) fn has_pairs(history: &History) -> bool {
 }
 
 /// Returns the operations of clients with their keys beside their values, if the values have keys.
-pub(super) fn split(history: &History) -> Option<History> {
+pub fn split(history: &History) -> Option<History> {
     if !has_pairs(history) {
         return None;
     }

@@ -4,7 +4,7 @@ use super::registers::integer;
 use crate::checker::{FencedLock, LockOp, Mutex, linearizable};
 use crate::edn::Edn;
 use crate::history::notation::{Notation, NotedOp};
-use crate::history::typed::{Operation, Outcome, TypedHistory};
+use crate::history::typed::TypedHistory;
 use crate::verdict::Verdict;
 
 /// An operation of a client on a lock. If there are several locks, the key or else the value is the
@@ -78,21 +78,7 @@ fn locks<Output>(
             process: history.first_process(operation.process),
             acquires,
         };
-        Operation {
-            process: operation.process,
-            op,
-            invoked: operation.invoked,
-            completed: operation.completed,
-            outcome: match &operation.outcome {
-                Outcome::Ok(value) => Outcome::Ok(output(value)),
-                Outcome::Fail => Outcome::Fail,
-                Outcome::Info => Outcome::Info,
-            },
-            error: None,
-            partial: None,
-            is_final: operation.is_final,
-            sent_to: operation.sent_to.clone(),
-        }
+        operation.with(op, &output)
     });
     history.same_cast(operations.collect())
 }

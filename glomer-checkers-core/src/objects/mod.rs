@@ -28,13 +28,13 @@ mod expected;
 pub(crate) mod guess;
 pub(crate) mod ids;
 pub(crate) mod inconclusive;
-mod independent;
+pub(crate) mod independent;
 mod initial_values;
 mod keyed;
 pub(crate) mod locks;
 pub(crate) mod logs;
 mod multi_register;
-mod nil_reads;
+pub(crate) mod nil_reads;
 pub(crate) mod queues;
 pub(crate) mod registers;
 pub(crate) mod sets;
@@ -57,7 +57,7 @@ pub(crate) use bank::transfers;
 pub use broadcast::BroadcastOp;
 pub(crate) use broadcast::broadcast;
 pub(crate) use counters::counter;
-pub use expected::Expected;
+pub use expected::{Expected, NilRead};
 pub(crate) use guess::advice;
 pub use guess::{guess, is_known_function};
 pub use ids::Generate;
@@ -226,7 +226,7 @@ const OBJECTS: [Object; 16] = [
         about: "Transactions over registers, whose values may repeat; linearizable",
         check: |record, expected| {
             typed(record, |history| {
-                multi_register::with_nulls(history, &expected.initial_value, record.is_literal())
+                multi_register::as_expected(history, expected)
             })
         },
         start: Start::Given,
@@ -243,7 +243,6 @@ const OBJECTS: [Object; 16] = [
     },
     Object {
         name: "g-counter",
-        others: &["counter"],
         about: "A counter that grows",
         check: |record, _| each_key(record, |record| typed(record, counter)),
         meaning: checker::counter::meaning,
@@ -253,6 +252,7 @@ const OBJECTS: [Object; 16] = [
     },
     Object {
         name: "pn-counter",
+        others: &["counter"],
         about: "A counter that grows and shrinks",
         check: |record, _| each_key(record, |record| typed(record, counter)),
         meaning: checker::counter::meaning,
@@ -400,6 +400,11 @@ impl Object {
     /// Returns whether the check depends on [`Expected::unknown_initial_values`].
     pub fn has_unknown_initial_values(&self) -> bool {
         self.start == Start::GivenOrUnknown
+    }
+
+    /// Returns whether the check depends on [`Expected::nil_reads`].
+    pub fn has_nil_reads(&self) -> bool {
+        self.is_register() || self.start == Start::Given
     }
 
     #[doc(hidden)]

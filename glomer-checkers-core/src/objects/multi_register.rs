@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use super::nil_reads::with_meaning;
 use super::transactions::Txn;
+use super::{Expected, NilRead};
 use crate::checker::{Effect, Model, RegisterOp, linearizable};
 use crate::edn::Edn;
 use crate::history::typed::TypedHistory;
@@ -12,49 +14,40 @@ use crate::verdict::{Validity, Verdict};
 type Registers = Txn<RegisterOp<Edn, Edn>>;
 
 /// Checks that transactions over registers are linearizable: each takes effect at one moment. Values
-/// may repeat, which `txn-rw-register` does not support. As in Knossos, a read of null always holds,
-/// unless a transaction also writes null.
+/// may repeat, which `txn-rw-register` does not support. The verdict is unknown if it depends on
+/// [what a read of null means](Expected::nil_reads).
 pub fn multi_register(history: &TypedHistory<Registers, Registers>, initial: &Edn) -> Verdict {
-    with_nulls(history, initial, false)
+    let expected = Expected {
+        initial_value: initial.clone(),
+        ..Expected::default()
+    };
+    as_expected(history, &expected)
 }
 
-/// Checks like [`multi_register`]. If `are_literal`, a read of null means that its key had no value.
-pub(super) fn with_nulls(
+pub(super) fn as_expected(
     history: &TypedHistory<Registers, Registers>,
-    initial: &Edn,
-    are_literal: bool,
+    expected: &Expected,
 ) -> Verdict {
     let is_delete = |op: &RegisterOp<Edn, Edn>| matches!(op, RegisterOp::Write(_, Edn::Nil));
-    let are_literal = are_literal || history.iter().flat_map(|txn| &txn.op.0).any(is_delete);
-    let check = |initial: &Edn, has_literal_nulls: bool| {
-        let initial = initial.clone();
-        linearizable(
-            history,
-            &MultiRegister {
-                initial,
-                has_literal_nulls,
-            },
-        )
-    };
-    let verdict = check(initial, are_literal);
+    let is_literal = history.is_literal || history.iter().flat_map(|txn| &txn.op.0).any(is_delete);
+    with_meaning(expected.nil_reads, !is_literal, |nil_read| {
+        with_nulls(history, &expected.initial_value, nil_read)
+    })
+}
 
-    let mut results = history
-        .iter()
-        .filter_map(|txn| txn.output())
-        .flat_map(|txn| &txn.0);
-    if verdict.validity() == Validity::True
-        && !are_literal
-        && results.any(|op| matches!(op, RegisterOp::Read(_, None)))
-        && check(initial, true).validity() == Validity::False
-    {
-        return verdict.warn(
-            "the history is valid only if a read of null has an unknown result, as in Knossos; if null means \
-             that the key had no value, convert the log for `--strict`",
-        );
-    }
+fn with_nulls(
+    history: &TypedHistory<Registers, Registers>,
+    initial: &Edn,
+    nil_read: NilRead,
+) -> Verdict {
+    let check = |initial: &Edn| {
+        let initial = initial.clone();
+        linearizable(history, &MultiRegister { initial, nil_read })
+    };
+    let verdict = check(initial);
     if verdict.validity() == Validity::False
         && let Some(value) = read_before_written(history)
-        && check(value, are_literal).validity() == Validity::True
+        && check(value).validity() == Validity::True
     {
         return verdict.warn(format!(
             "if registers begin with {value}, add `--initial-value '{value}'`"
@@ -87,7 +80,7 @@ fn read_before_written(history: &TypedHistory<Registers, Registers>) -> Option<&
 /// Registers that all start with the same value.
 struct MultiRegister {
     initial: Edn,
-    has_literal_nulls: bool,
+    nil_read: NilRead,
 }
 
 /// The values of the registers that were written.
@@ -121,7 +114,7 @@ impl Model for MultiRegister {
                     values.0.insert(key.clone(), value.clone());
                 }
                 RegisterOp::Read(key, read)
-                    if output.is_some() && (read.is_some() || self.has_literal_nulls) =>
+                    if output.is_some() && (read.is_some() || self.nil_read == NilRead::Empty) =>
                 {
                     if values.0.get(key).unwrap_or(&self.initial)
                         != read.as_ref().unwrap_or(&Edn::Nil)

@@ -1,8 +1,36 @@
 //! Reads of null. Go sends null for an empty list, so null is a result, although it looks like none.
 
+use super::NilRead;
 use crate::edn::Edn;
 use crate::history::typed::TypedHistory;
-use crate::verdict::{Validity, Verdict};
+use crate::verdict::{Reason, Validity, Verdict};
+
+/// The figure with the question that an unknown verdict depends on.
+pub const QUESTION: &str = "question";
+
+const WHICH_MEANING: &str = "the history is valid only if a read of nil has an unknown result. Add \
+    `--nil-reads unknown` if so, as in Knossos, or `--nil-reads empty` if the register had no value";
+
+/// Checks registers with the meaning of null that the user gave. If there is none, and the history
+/// `is_ambiguous`, the verdict must hold for both meanings.
+pub(super) fn with_meaning(
+    given: Option<NilRead>,
+    is_ambiguous: bool,
+    check: impl Fn(NilRead) -> Verdict,
+) -> Verdict {
+    let verdict = check(given.unwrap_or(NilRead::Empty));
+    if given.is_some() || !is_ambiguous || verdict.validity() == Validity::True {
+        return verdict;
+    }
+    let lenient = check(NilRead::Unknown);
+    match (lenient.validity(), verdict.validity()) {
+        (Validity::True, Validity::False) => Verdict::new(Validity::Unknown)
+            .figure(QUESTION, WHICH_MEANING)
+            .because(Reason::new(WHICH_MEANING)),
+        (Validity::True, _) => verdict,
+        _ => lenient,
+    }
+}
 
 /// Says what null was taken for, if an invalid history of another tool ends with such a read.
 pub(super) fn with_nil_warning<'h, Op>(

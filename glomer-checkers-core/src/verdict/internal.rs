@@ -141,6 +141,17 @@ pub trait ReasonExt {
     fn name_nodes<'n>(&mut self, nodes: impl IntoIterator<Item = &'n str>);
 }
 
+impl Verdict {
+    /// Makes a valid verdict unknown, because the checker gave up for this reason.
+    pub(crate) fn given_up(self, why: String) -> Verdict {
+        if self.validity != Validity::True {
+            return self;
+        }
+        let reason = Reason::new(why).of_kind("the checker gave up");
+        self.undecided().because(reason)
+    }
+}
+
 impl Reason {
     /// Drops the values that no journal has explained, and joins the sentence on further cases to its line.
     fn end_evidence(&mut self) {

@@ -758,7 +758,10 @@ fn a_read_of_null_passes_silently_only_if_the_key_may_be_empty() {
     };
     let [write, delete, read] = ["[:w :x 1]", "[:w :x nil]", "[:r :x nil]"];
     assert_eq!(check("multi-register", &[read, write]), (Validity::True, 0));
-    assert_eq!(check("multi-register", &[write, read]), (Validity::True, 1));
+    assert_eq!(
+        check("multi-register", &[write, read]),
+        (Validity::Unknown, 0)
+    );
     assert_eq!(
         check("multi-register", &[write, read, delete]),
         (Validity::False, 0)

@@ -95,10 +95,10 @@ pub(crate) fn with_order<Op>(
         .or_else(|| queue.wrongly_empty(&stays));
     match (violation, stays.iter().find(|stay| stay.copy.is_some())) {
         (Some(reason), _) => verdict.refuted(reason),
-        (None, Some(repeated)) => verdict.warn(not_proved(
+        (None, Some(repeated)) => verdict.given_up(not_proved(
             "the queue is linearizable",
             &format!(
-                "element {} was enqueued more than once, and the proof needs unique elements",
+                "element {} was enqueued more than once, and the proof needs unique elements. Enqueue each element once",
                 Excerpt(repeated.value)
             ),
         )),

@@ -7,7 +7,7 @@ use super::sessions::{self, Guarantee};
 use super::transactions::Entry;
 use super::txn_history::TxnHistory;
 use super::why::{self, Case, Dependency, Evidence, Sentence};
-use super::witness::{Refutation, Searched};
+use super::witness::{Refutation, Searched, Unproved};
 use super::{crossed, internal, recency, short_cycles, timeouts};
 use crate::checker::ConsistencyModel;
 use crate::edn::Edn;
@@ -52,8 +52,7 @@ pub(super) struct Findings {
     cases: Vec<Case>,
     /// The models that could not be checked.
     unchecked: Vec<&'static str>,
-    /// A warning for each model that has neither a witness nor a refutation.
-    unproved: Vec<String>,
+    unproved: Unproved,
     /// Whether any anomaly violates an isolation level.
     found_by_isolation: bool,
     /// The anomalies that Elle accepts.
@@ -69,7 +68,7 @@ impl Default for Findings {
             also_not: BTreeSet::new(),
             cases: Vec::new(),
             unchecked: Vec::new(),
-            unproved: Vec::new(),
+            unproved: Unproved::default(),
             found_by_isolation: false,
             accepted_by_elle: Vec::new(),
         }
@@ -468,7 +467,7 @@ impl Findings {
         self.anomalies.insert(kind.to_owned(), Edn::List(cases));
     }
 
-    /// Adds the reasons to the verdict, unless it is valid.
+    /// Adds the reasons to the verdict. A valid one becomes unknown if the search gave up.
     pub(super) fn because(
         &self,
         verdict: Verdict,
@@ -476,7 +475,8 @@ impl Findings {
         describe: &dyn Fn(&Case) -> Reason,
     ) -> Verdict {
         if verdict.validity() == Validity::True || verdict.error().is_some() {
-            return verdict;
+            let given_up = self.unproved.given_up.iter().cloned();
+            return given_up.fold(verdict, Verdict::given_up);
         }
         let future_read = if self.found_by_isolation {
             future_read(txns, &self.cases)
@@ -537,7 +537,7 @@ impl Findings {
             )
         });
         let unproved = if self.anomalies.is_empty() {
-            self.unproved.as_slice()
+            self.unproved.inexact.as_slice()
         } else {
             &[]
         };
@@ -649,16 +649,18 @@ fn cases(
 /// Converts a case that was found without `adya`.
 pub(super) fn local_evidence(txns: &TxnHistory<'_>, case: &Edn) -> Evidence {
     let end = |key| case.get(key).and_then(entry_index);
-    let shown = |key| Excerpt(case.get(key).unwrap_or(&Edn::Nil)).to_string();
     let Some(reader) = end("op") else {
-        return Evidence::Text(Sentence::new(shown("op"), Vec::new(), None));
+        let op = Excerpt(case.get("op").unwrap_or(&Edn::Nil));
+        return Evidence::Text(Sentence::new(op.to_string(), Vec::new(), None));
     };
     let part = |index| case.get("mop").and_then(|mop| mop.as_seq()?.get(index));
     let key = part(1);
+    let value = part(2).unwrap_or(&Edn::Nil);
+    let expected = case.get("expected").unwrap_or(&Edn::Nil);
     let read = format!(
         "T{reader} read key {} as {}",
         Excerpt(key.unwrap_or(&Edn::Nil)),
-        Excerpt(part(2).unwrap_or(&Edn::Nil))
+        why::beside(value, expected)
     );
     match end("writer") {
         Some(writer) => {
@@ -677,7 +679,7 @@ pub(super) fn local_evidence(txns: &TxnHistory<'_>, case: &Edn) -> Evidence {
         None => {
             let text = format!(
                 "{read}, but its own earlier reads and writes imply {}",
-                shown("expected")
+                why::beside(expected, value)
             );
             Evidence::Text(Sentence {
                 written: case.get("expected").cloned(),

@@ -78,8 +78,8 @@ pub use transactions::{ListOp, RegisterOp};
 /// The request and the result have the same form: a result repeats the transaction, with the
 /// values of its reads. The lists that clients read show the order of the appends, and so the
 /// dependencies between transactions. Errors are, for example, a cycle of dependencies, or a read
-/// of an element that a failed transaction appended. A valid verdict has a warning unless the checker
-/// found an execution that explains the history.
+/// of an element that a failed transaction appended. The verdict is valid if the checker found an
+/// execution that explains the history, or with a warning if the check of a model is never exact.
 ///
 /// | figure | content |
 /// | --- | --- |
@@ -87,7 +87,7 @@ pub use transactions::{ListOp, RegisterOp};
 /// | `not`, `also-not` | the models that the anomalies rule out |
 ///
 /// The verdict is unknown if the only anomalies are ones that the models allow (for example, no
-/// transaction depends on another), or if the results cannot be analyzed.
+/// transaction depends on another), if the results cannot be analyzed, or if the search gives up.
 ///
 /// ```
 /// use std::time::Duration;
@@ -224,7 +224,7 @@ where
 ///
 /// It works like [`list_append`]. A read shows only the latest value of a register, so the checker also
 /// searches for an order of the writes that explains all reads. If it can neither find nor rule out
-/// such an order, the verdict is valid with a warning. It follows Maelstrom in three points:
+/// such an order, the verdict is unknown. It follows Maelstrom in three points:
 ///
 /// - The writes of a transaction follow its reads of the same key.
 /// - A search for a cycle that reaches its time limit does not count.

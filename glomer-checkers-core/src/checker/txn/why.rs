@@ -438,19 +438,23 @@ impl<'a> Names<'a> {
 
     /// Describes the reads that contradict each other.
     fn reads(&self, reason: Reason, key: &Edn, values: &[Edn]) -> Reason {
-        let found = values.iter().filter_map(|value| {
-            let mut oks = self.txns.oks();
-            let ok = oks.find(|ok| ok.reads().any(|mop| mop.key == *key && mop.value == *value))?;
-            let transaction = self.by_end.get(&ok.at.index)?;
-            Some(phrase!(
-                "{} read key {} as {} at {} ({}).",
-                (self.who)(ok.process),
-                Excerpt(key).to_string(),
-                Excerpt(value).to_string(),
-                ok.at,
-                aside(transaction.invocation.at.index)
-            ))
-        });
+        let found = values
+            .iter()
+            .zip(values.iter().rev())
+            .filter_map(|(value, other)| {
+                let mut oks = self.txns.oks();
+                let ok =
+                    oks.find(|ok| ok.reads().any(|mop| mop.key == *key && mop.value == *value))?;
+                let transaction = self.by_end.get(&ok.at.index)?;
+                Some(phrase!(
+                    "{} read key {} as {} at {} ({}).",
+                    (self.who)(ok.process),
+                    Excerpt(key).to_string(),
+                    beside(value, other),
+                    ok.at,
+                    aside(transaction.invocation.at.index)
+                ))
+            });
         found
             .fold(reason.resting_on([key]), Reason::says)
             .because("Neither list is a prefix of the other.", [])
@@ -459,12 +463,38 @@ impl<'a> Names<'a> {
 
 /// Returns a value. Shows only the end of a long list.
 fn end_of(value: &Edn) -> String {
-    match value.as_seq() {
-        Some(elements) if elements.len() > ELEMENTS => {
-            let last = elements[elements.len() - ELEMENTS..].iter();
-            let last: Vec<String> = last.map(|element| Excerpt(element).to_string()).collect();
-            format!("[… {}]", last.join(" "))
-        }
-        _ => Excerpt(value).to_string(),
-    }
+    up_to(value, usize::MAX)
+}
+
+/// Returns a value. Of a long list, shows only where it first differs from `other`. A list that begins
+/// with `...` has only its end.
+pub(super) fn beside(value: &Edn, other: &Edn) -> String {
+    let [own, others] = [value, other].map(|list| list.as_seq().unwrap_or_default());
+    let is_same = |(one, another): &(&Edn, &Edn)| one == another;
+    let is_end = |list: &[Edn]| matches!(list.first(), Some(Edn::Symbol(_)));
+    let difference = if is_end(own) || is_end(others) {
+        own.len()
+            - own
+                .iter()
+                .rev()
+                .zip(others.iter().rev())
+                .take_while(is_same)
+                .count()
+    } else {
+        own.iter().zip(others).take_while(is_same).count() + 1
+    };
+    up_to(value, difference + 1)
+}
+
+/// Returns a value. Of a long list, shows only a few elements before the index `end`.
+fn up_to(value: &Edn, end: usize) -> String {
+    let Some(elements) = value.as_seq().filter(|all| all.len() > ELEMENTS) else {
+        return Excerpt(value).to_string();
+    };
+    let end = end.clamp(ELEMENTS, elements.len());
+    let shown = elements[end - ELEMENTS..end].iter();
+    let shown: Vec<String> = shown.map(|element| Excerpt(element).to_string()).collect();
+    let before = if end > ELEMENTS { "… " } else { "" };
+    let after = if end < elements.len() { " …" } else { "" };
+    format!("[{before}{}{after}]", shown.join(" "))
 }

@@ -20,10 +20,6 @@
 //! | error 22 (precondition-failed) of a cas | The value was not the expected one, or missing. |
 //! | a successful read of null | The key had no value. |
 //!
-//! The last row applies to registers with a key, as in all runs of the workbench. Histories of a
-//! single register, such as those of Knossos and Porcupine, write nil for an unknown value. The rule
-//! depends on nothing but the history, so a stored run gets the verdict of its test.
-//!
 //! Keys that only these rules rule out have a reason that says so.
 
 use super::model::{Registers, error_name};

@@ -11,8 +11,9 @@ use super::versions::with_versions;
 use crate::checker::{self, ConsistencyModel, sequentially_consistent};
 use crate::edn::Edn;
 use crate::history::History;
-use crate::history::typed::{Outcome, TypedHistory};
-use crate::objects::expected::Expected;
+use crate::history::typed::{Operation, Outcome, TypedHistory};
+use crate::objects::nil_reads::with_meaning;
+use crate::objects::{Expected, NilRead};
 use crate::verdict::{Validity, Verdict};
 
 /// Checks that the registers satisfy the expected models.
@@ -20,6 +21,37 @@ use crate::verdict::{Validity, Verdict};
 /// Linearizable registers satisfy every model, and sequentially consistent ones every model without
 /// real time. Beyond that, the verdict for another model is unknown.
 pub(in crate::objects) fn foreign_registers(
+    history: &TypedHistory<Op, KeyedOutput>,
+    record: &History,
+    expected: &Expected,
+) -> Verdict {
+    let reads_nil = |operation: &Operation<Op, KeyedOutput>| {
+        matches!(operation.op.f, Function::Read | Function::Get)
+            && operation
+                .output()
+                .is_some_and(|output| output.value.is_nil())
+    };
+    // Knossos knows neither keys, nor `get`, nor deletions.
+    let is_ambiguous = history
+        .iter()
+        .all(|operation| operation.op.f != Function::Write(Edn::Nil))
+        && history.iter().any(|operation| {
+            operation.op.f == Function::Read && operation.op.key.is_nil() && reads_nil(operation)
+        });
+    with_meaning(expected.nil_reads, is_ambiguous, |nil_read| {
+        if nil_read == NilRead::Empty {
+            return with_models(history, record, expected);
+        }
+        let others = history.iter().filter(|operation| !reads_nil(operation));
+        with_models(
+            &history.same_cast(others.cloned().collect()),
+            record,
+            expected,
+        )
+    })
+}
+
+fn with_models(
     history: &TypedHistory<Op, KeyedOutput>,
     record: &History,
     expected: &Expected,

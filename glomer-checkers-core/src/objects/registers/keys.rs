@@ -1,30 +1,14 @@
 //! Finds the keys of registers, whose location differs between histories.
 
 use crate::edn::Edn;
-use crate::history::{History, Op, Process};
+use crate::history::{History, Op, OpType, Process};
 
-/// Where an operation has its key.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum KeyLocation {
-    /// In the value, `[key value]`.
-    Value,
-    /// Nowhere: the value stands alone.
-    Nowhere,
-    /// Unknown: a read without a result.
-    Unclear,
-}
-
-fn key_location(op: &Op) -> KeyLocation {
-    let argument = match &op.value {
-        Edn::Nil if ["read", "get"].contains(&op.f.as_str()) => return KeyLocation::Unclear,
-        value => match value.as_seq() {
-            Some([_, argument]) => argument,
-            _ => return KeyLocation::Nowhere,
-        },
-    };
-    match op.f.as_str() {
-        "cas" if !matches!(argument.as_seq(), Some([_, _])) => KeyLocation::Nowhere,
-        _ => KeyLocation::Value,
+/// Returns whether the value of an entry is not `[key value]`, or `None` for a read without a value.
+fn lacks_key(op: &Op) -> Option<bool> {
+    match (op.f.as_str(), op.value.as_seq()) {
+        ("read" | "get", _) if op.value.is_nil() => None,
+        ("cas", Some([_, argument])) => Some(!matches!(argument.as_seq(), Some([_, _]))),
+        (_, parts) => Some(!matches!(parts, Some([_, _]))),
     }
 }
 
@@ -56,15 +40,10 @@ pub fn with_key(history: &mut History, key: &Edn) {
 
 /// Returns whether the values have no keys, because there is only one register.
 fn is_bare(history: &History) -> bool {
-    let mut is_bare = false;
-    for key_location in history.client_ops().map(key_location) {
-        match key_location {
-            KeyLocation::Value => return false,
-            KeyLocation::Nowhere => is_bare = true,
-            KeyLocation::Unclear => {}
-        }
-    }
-    is_bare
+    // Requests decide before results, because a wrong result may have any form.
+    let ops = history.client_ops();
+    let forms = ops.filter_map(|op| Some((op.kind != OpType::Invoke, lacks_key(op)?)));
+    forms.min().is_some_and(|(_, lacks_key)| lacks_key)
 }
 
 fn clients(history: &mut History) -> impl Iterator<Item = &mut Op> {

@@ -185,7 +185,7 @@ impl Registers {
 
     /// Returns whether a read of null says nothing about its register.
     fn may_be_unknown(&self, op: &Op) -> bool {
-        op.f == Function::Read && self.null_may_be_unknown && (!self.is_exact() || op.key.is_nil())
+        op.f == Function::Read && self.null_may_be_unknown && !self.is_exact()
     }
 
     /// Returns the state after an operation on a register whose value nobody has seen yet.

@@ -67,28 +67,19 @@ pub(super) fn with_versions(
     let operations = history.iter().map(|operation| {
         let both = versions.get(&operation.invoked.index);
         let [expected, returned] = both.copied().unwrap_or_default();
-        Operation {
-            op: Versioned {
-                op: operation.op.clone(),
-                expected,
-                returned: if operation.output().is_some() {
-                    returned
-                } else {
-                    None
-                },
-                is_refused: operation.outcome == Outcome::Fail
-                    && expected.is_some()
-                    && error_name(operation) == Some(REFUSED),
+        let op = Versioned {
+            op: operation.op.clone(),
+            expected,
+            returned: if operation.output().is_some() {
+                returned
+            } else {
+                None
             },
-            process: operation.process,
-            invoked: operation.invoked,
-            completed: operation.completed,
-            outcome: operation.outcome.clone(),
-            error: None,
-            partial: None,
-            is_final: operation.is_final,
-            sent_to: operation.sent_to.clone(),
-        }
+            is_refused: operation.outcome == Outcome::Fail
+                && expected.is_some()
+                && error_name(operation) == Some(REFUSED),
+        };
+        operation.with(op, Clone::clone)
     });
     let versioned = history.same_cast(operations.collect());
     let mut ops = versioned.iter().map(|operation| &operation.op);

@@ -32,8 +32,8 @@ fn a_retried_write_is_no_anomaly() {
         ),
         (
             "0 0 1 info w 1; 1 2 3 ok r 1; 0 4 5 ok w 1",
-            Validity::True,
-            1,
+            Validity::Unknown,
+            0,
         ),
         (
             "0 0 1 info w 1; 0 2 3 ok w 1; 1 4 5 ok r 1",

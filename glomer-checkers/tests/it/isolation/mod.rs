@@ -231,15 +231,12 @@ mod slow {
             store::long(&rng, Store::StrictSerializable, 10_000, 10, 300),
         );
         let verdict = check(&txns, false, "serializable");
-        assert_eq!(verdict.validity(), Validity::True);
-        let [warning] = verdict.warnings() else {
-            panic!("{verdict:?}")
-        };
+        assert_eq!(verdict.validity(), Validity::Unknown);
+        let why = verdict.reasons()[0].headline();
         assert!(
-            warning.contains("did not prove that the history is serializable"),
-            "{warning}"
+            why.contains("serializable: the search reached its step limit"),
+            "{why}"
         );
-        assert!(warning.contains("step limit"), "{warning}");
     }
 
     #[test]

@@ -1,10 +1,10 @@
-//! `g-counter` and `pn-counter`: for each read, some order of the additions explains it. Before final reads,
+//! `g-counter` and `pn-counter`: one order of all operations explains the reads. Before final reads,
 //! other reads may lack any additions.
 
 use glomer_checkers::verdict::Validity;
 use glomer_runtime::Rng;
 
-use super::histories::{Call, Noted, Turn, append, long, nil, small};
+use super::histories::{Call, End, Noted, Turn, append, long, nil, small};
 use super::orders::has_order;
 use super::{check, compare, validity};
 
@@ -49,13 +49,6 @@ fn oracle(calls: &[Call<Op>]) -> Validity {
         Op::Read(read) => read == *sum,
     };
     let is_explained = |read: &Call<Op>| {
-        if !may_lag {
-            return has_order(
-                &[&adds[..], std::slice::from_ref(read)].concat(),
-                Call::precedes,
-                step,
-            );
-        }
         (0..1 << adds.len()).any(|subset| {
             let mut sum = 0;
             let is_allowed = adds.iter().enumerate().all(|(bit, add)| {
@@ -69,7 +62,11 @@ fn oracle(calls: &[Call<Op>]) -> Validity {
         })
     };
     validity(
-        reads.iter().all(is_explained),
+        if may_lag {
+            reads.iter().all(is_explained)
+        } else {
+            has_order(&[&adds[..], &reads].concat(), Call::precedes, step)
+        },
         !adds.is_empty() || !may_lag && !reads.is_empty(),
     )
 }
@@ -93,6 +90,29 @@ fn g_counter() {
 #[test]
 fn pn_counter() {
     compare_counter("pn-counter", &[-9, -4, -2, 1, 2, 6]);
+}
+
+/// Few histories of a buggy store have reads that are each possible, but contradict each other.
+#[test]
+fn reads_must_agree_on_the_additions_that_timed_out() {
+    let history = |rng: &Rng| {
+        let deltas = [(); 2].map(|()| *rng.choose(&[-3, 2, 5]).unwrap());
+        let add = |number: u64| Call {
+            process: number,
+            start: 2 * number,
+            end: 2 * number + 1,
+            outcome: End::Timeout,
+            is_final: false,
+            op: Op::Add(deltas[number as usize]),
+        };
+        let mut calls = vec![add(0), add(1)];
+        for _ in 0..3 {
+            let shown = deltas.iter().filter(|_| rng.chance(0.5));
+            append(&mut calls, Op::Read(shown.sum()), false);
+        }
+        calls
+    };
+    compare("pn-counter", history, oracle);
 }
 
 #[test]

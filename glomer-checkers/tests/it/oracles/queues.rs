@@ -196,12 +196,12 @@ fn linearizable_queue() {
 }
 
 #[test]
-fn with_repeated_elements_a_verdict_on_the_order_is_right_or_has_a_warning() {
+fn with_repeated_elements_a_verdict_on_the_order_is_right_or_unknown() {
     for seed in seeds() {
         let calls = history(&Rng::seeded(seed), true);
         let verdict = check("queue linearizable", &calls);
         let is_rejected = verdict.validity() == Validity::False;
-        if is_rejected || verdict.warnings().is_empty() {
+        if verdict.validity() != Validity::Unknown {
             assert_ne!(
                 is_rejected,
                 is_linearizable(&calls),

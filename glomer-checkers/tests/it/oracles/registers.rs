@@ -2,9 +2,9 @@
 
 use glomer_runtime::Rng;
 
-use super::compare;
 use super::histories::{Call, Noted, or_nil, small};
 use super::orders::has_order;
+use super::{compare, validity};
 
 type Registers = [Option<u64>; 2];
 
@@ -167,13 +167,16 @@ fn multi_register() {
         });
         calls
     };
-    // In Jepsen's notation, a read of nil has an unknown result.
-    let step = |registers: &mut Registers, call: &Call<Vec<Op>>| {
-        call.op
-            .iter()
-            .all(|op| apply(registers, *op) || !call.is_ok() || matches!(op, Op::Read(_, None)))
+    let holds = |calls: &[Call<Vec<Op>>], is_nil_unknown: bool| {
+        has_order(calls, Call::precedes, |registers: &mut Registers, call| {
+            call.op.iter().all(|op| {
+                apply(registers, *op)
+                    || !call.is_ok()
+                    || is_nil_unknown && matches!(op, Op::Read(_, None))
+            })
+        })
     };
     compare("multi-register", history, |calls| {
-        has_order(calls, Call::precedes, step).into()
+        validity(holds(calls, true), holds(calls, false))
     });
 }

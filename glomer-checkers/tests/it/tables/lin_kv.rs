@@ -334,11 +334,6 @@ fn a_read_of_null_says_that_the_key_has_no_value() {
   In every possible order, the state before it is 3.
   Maelstrom would accept this."
     );
-    // In histories of a single register, nil stands for an unknown value.
-    assert_valid(
-        true,
-        "0 invoke write 3\n0 ok write 3\n9 invoke read nil\n9 ok read nil",
-    );
 }
 
 /// Returns a history of writes of 3 and 4, and an operation that fails with this error after them.

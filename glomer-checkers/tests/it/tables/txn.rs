@@ -1008,7 +1008,7 @@ fn the_verdict_for_each_reply_matches_maelstroms() {
         (
             "ok: empty replies to two appends to a key that is never read",
             DIRTY,
-            "true",
+            ":unknown",
             "0 invoke txn [[:append 1 1]]
              0 ok txn []
              0 invoke txn [[:append 1 2]]
@@ -1052,7 +1052,7 @@ fn the_verdict_for_each_reply_matches_maelstroms() {
         (
             "ok: a read is missing from the reply",
             DIRTY,
-            "true",
+            ":unknown",
             "0 invoke txn [[:append 1 1] [:r 1 nil]]
              0 ok txn [[:append 1 1]]",
         ),
@@ -1141,7 +1141,7 @@ fn the_verdict_for_each_reply_matches_maelstroms() {
         (
             "ok: empty replies",
             WR,
-            "true",
+            ":unknown",
             "0 invoke txn [[:w 1 1]]
              0 ok txn []
              1 invoke txn [[:r 1 nil]]
@@ -1244,7 +1244,7 @@ fn the_verdict_for_each_reply_matches_maelstroms() {
 }
 
 #[test]
-fn in_a_foreign_log_replies_that_differ_from_the_request_cause_a_warning() {
+fn in_a_foreign_log_replies_that_differ_from_the_request_prove_nothing() {
     let results = foreign(
         "txn-rw-register",
         "strict-serializable",
@@ -1257,11 +1257,10 @@ fn in_a_foreign_log_replies_that_differ_from_the_request_cause_a_warning() {
         0 ok txn [[:r 3 nil]]
         ",
     );
-    assert_has(&results, "{:valid? true}");
-    let Some([unproved, warning]) = results.get("warnings").unwrap().as_seq() else {
+    assert_has(&results, "{:valid? :unknown}");
+    let Some([warning]) = results.get("warnings").unwrap().as_seq() else {
         panic!("{results}")
     };
-    assert!(unproved.name().unwrap().contains("did not prove"));
     assert_eq!(
         warning.name().unwrap(),
         "the results of 2 transactions differ from the requests, first in operation 1: the \

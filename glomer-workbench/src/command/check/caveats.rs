@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{History, OpType};
-use glomer_checkers_core::internal::objects::has_reads;
+use glomer_checkers_core::internal::objects::{has_reads, split_keys};
 use glomer_checkers_core::verdict::{Reason, Validity, Verdict};
 
 /// Returns the verdict on a log's operation counts, in any notation. Unlike a run, a log does not
@@ -17,7 +17,12 @@ pub(super) fn stats_of_log(stats: &Verdict, history: &History, is_known_object: 
     let lacks_reads = history.client_ops().any(|op| is_read(&op.f))
         && !succeeded().any(|op| is_read(&op.f))
         && !(is_known_object && has_reads(history, |end| !is_read(&end.f)));
-    let is_inconclusive = succeeded().next().is_none() || lacks_reads;
+    let split = split_keys(history);
+    let (alone_reads, alone): (Vec<_>, Vec<_>) =
+        without_shared_keys(split.as_ref().unwrap_or(history))
+            .into_iter()
+            .partition(|(f, _)| is_read(f));
+    let is_inconclusive = succeeded().next().is_none() || lacks_reads || !alone_reads.is_empty();
     let mut verdict = Verdict::new(if is_inconclusive {
         Validity::Unknown
     } else {
@@ -25,6 +30,12 @@ pub(super) fn stats_of_log(stats: &Verdict, history: &History, is_known_object: 
     });
     for (name, figure) in stats.figures() {
         verdict = verdict.figure(name, figure.clone());
+    }
+    for (f, base) in alone_reads {
+        verdict = verdict.because(Reason::new(format!(
+            "no `{f}` has a key that any `{base}` has. Read the written keys, and log both in the same form: \
+             7 and \"7\" are different keys"
+        )));
     }
     for reason in stats.reasons() {
         verdict = if is_inconclusive {
@@ -36,10 +47,10 @@ pub(super) fn stats_of_log(stats: &Verdict, history: &History, is_known_object: 
     for f in without_ends(history) {
         verdict = verdict.warn(format!("no `{f}` has an end"));
     }
-    for (f, base) in without_shared_keys(history) {
+    for (f, base) in alone {
         verdict = verdict.warn(format!("no `{f}` has a key that any `{base}` has"));
     }
-    if is_inconclusive && stats.reasons().is_empty() {
+    if is_inconclusive && verdict.reasons().is_empty() {
         verdict.because(Reason::new("no read or other result is in the log"))
     } else {
         verdict

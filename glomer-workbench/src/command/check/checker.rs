@@ -7,7 +7,7 @@ use glomer_checkers::history::Recording;
 use glomer_checkers_core::checker::Availability;
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{History, Op};
-use glomer_checkers_core::internal::objects::requiring_reads;
+use glomer_checkers_core::internal::objects::{QUESTION, requiring_reads};
 use glomer_checkers_core::objects::{Expected, Object};
 use glomer_checkers_core::verdict::Validity;
 use glomer_engine::internal::{AnyWorkload, Workloads};
@@ -115,6 +115,11 @@ impl<'a> Checker<'a> {
                 given.expected.is_initial_value_given,
                 has(Object::has_initial_value),
             ),
+            (
+                "`--nil-reads`",
+                given.expected.nil_reads.is_some(),
+                has(Object::has_nil_reads),
+            ),
             ("an option for banks", given.has_bank, has(Object::is_bank)),
         ];
         let mut ignored = ignored.into_iter();
@@ -138,6 +143,7 @@ impl<'a> Checker<'a> {
     fn needs(&self, object: Object, history: &History) -> bool {
         let given = &self.requirements;
         let has_values = given.expected.unknown_initial_values
+            || given.expected.nil_reads.is_some()
             || object.has_initial_value() && !given.expected.initial_value.is_nil();
         has_values
             || match object {
@@ -255,6 +261,9 @@ impl<'a> Checker<'a> {
         }
         if validity == Validity::False && self.may_be_counter(history) {
             return Err(format!("{GUESS}\n  {NULLS}{advice}"));
+        }
+        if let Some(question) = checked.workload.get(QUESTION).and_then(Edn::name) {
+            return Err(format!("{GUESS}\n  {question}.{advice}"));
         }
         // Another reading may show more.
         let so_far = if checked.workload.is_inconclusive() {

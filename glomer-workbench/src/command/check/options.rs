@@ -3,12 +3,12 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use clap::builder::{PossibleValue, PossibleValuesParser};
+use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use clap::parser::ValueSource;
 use glomer_checkers::history::Reader;
 use glomer_checkers_core::checker::{Availability, Bank, ConsistencyModel};
 use glomer_checkers_core::edn::Edn;
-use glomer_checkers_core::objects::{Expected, Object};
+use glomer_checkers_core::objects::{Expected, NilRead, Object};
 use glomer_engine::internal::Workloads;
 use glomer_engine::workloads::{LinKv, Workload};
 use glomer_test::internal::case::{Case, forms};
@@ -57,6 +57,11 @@ pub struct Args {
     #[arg(long, conflicts_with = "initial_value")]
     pub unknown_initial_values: bool,
 
+    /// What a read of nil from a register means: the register was empty, or the result is unknown, as in
+    /// Knossos. Default: ask if the history leaves that open and the verdict depends on it
+    #[arg(long, value_name = "MEANING", value_parser = nil_read())]
+    pub nil_reads: Option<NilRead>,
+
     /// Accept only the strict format, one JSON line per whole operation, and guess nothing
     #[arg(long, conflicts_with_all = ["field", "word"])]
     pub(super) strict: bool,
@@ -85,6 +90,13 @@ pub struct Args {
     /// Whether the user did not choose the consistency models.
     #[arg(skip)]
     pub(super) has_default_models: bool,
+}
+
+fn nil_read() -> impl TypedValueParser<Value = NilRead> {
+    PossibleValuesParser::new(["empty", "unknown"]).map(|meaning| match meaning.as_str() {
+        "empty" => NilRead::Empty,
+        _ => NilRead::Unknown,
+    })
 }
 
 /// Limits the values of `--workload` to the names of these workloads, and of further objects that
@@ -125,6 +137,7 @@ impl Args {
             || self.allow_negative_balances
             || self.initial_value.is_some()
             || self.unknown_initial_values
+            || self.nil_reads.is_some()
             || self.strict
             || !self.field.is_empty()
             || !self.word.is_empty()
@@ -180,6 +193,7 @@ impl Args {
             .consistency_models
             .clone_from(&self.consistency_models);
         expected.bank = bank;
+        expected.nil_reads = self.nil_reads;
         expected.unknown_initial_values = self.unknown_initial_values;
         expected.is_initial_value_given = self.initial_value.is_some();
         if let Some(value) = &self.initial_value {

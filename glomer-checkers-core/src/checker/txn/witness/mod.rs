@@ -30,6 +30,9 @@ use super::why::Evidence;
 use crate::checker::ConsistencyModel;
 use crate::words::not_proved;
 
+const OUT_OF_STEPS: &str =
+    "the search reached its step limit. Try a shorter history, or fewer clients";
+
 /// The proof that a history violates a model.
 pub(super) struct Refutation {
     pub(super) model: &'static str,
@@ -41,16 +44,26 @@ pub(super) enum Searched {
     /// Each model has a witness, and transactions depend on each other.
     Proved,
     Refuted(Refutation),
-    /// Has a warning for each model that remains unproved.
-    Open(Vec<String>),
+    Open(Unproved),
+}
+
+/// A sentence for each model that has neither a witness nor a refutation.
+#[derive(Default)]
+pub(super) struct Unproved {
+    /// The models whose check is never exact.
+    pub(super) inexact: Vec<String>,
+    /// The models whose exact check gave up.
+    pub(super) given_up: Vec<String>,
 }
 
 enum Decision {
     Proved,
     Refuted(Refutation),
     OutOfSteps,
-    /// Neither proved nor refuted, for this reason.
+    /// The history does not show enough, for this reason.
     Open(String),
+    /// No history would show enough, for this reason.
+    Inexact(&'static str),
 }
 
 /// A model's name and definition.
@@ -62,24 +75,22 @@ pub(super) fn prove(history: &CompactHistory, models: &[ConsistencyModel]) -> Se
     let is_open =
         |model: &&ConsistencyModel| !history.has_lists || Guarantee::named(model.name()).is_none();
     let prover = Prover::new(history);
-    let mut warnings = Vec::new();
+    let mut unproved = Unproved::default();
     for model in models.iter().filter(is_open) {
-        let why = match prover.decide(isolation_of(model.name())) {
-            Decision::Proved => continue,
+        let decision = prover.decide(isolation_of(model.name()));
+        let claim = format!("the history is {model}");
+        match decision {
+            Decision::Proved => {}
             Decision::Refuted(refutation) => return Searched::Refuted(refutation),
-            Decision::OutOfSteps => {
-                "the search reached its step limit. Try a shorter history, or fewer clients"
-                    .to_owned()
-            }
-            Decision::Open(why) => why,
-        };
-        warnings.push(not_proved(&format!("the history is {model}"), &why));
-    }
-    match &prover.versions {
-        Ok(versions) if warnings.is_empty() && versions.has_dependencies(history) => {
-            Searched::Proved
+            Decision::Inexact(why) => unproved.inexact.push(not_proved(&claim, why)),
+            Decision::Open(why) => unproved.given_up.push(not_proved(&claim, &why)),
+            Decision::OutOfSteps => unproved.given_up.push(not_proved(&claim, OUT_OF_STEPS)),
         }
-        _ => Searched::Open(warnings),
+    }
+    let is_proved = unproved.inexact.is_empty() && unproved.given_up.is_empty();
+    match &prover.versions {
+        Ok(versions) if is_proved && versions.has_dependencies(history) => Searched::Proved,
+        _ => Searched::Open(unproved),
     }
 }
 
@@ -117,7 +128,7 @@ impl<'a> Prover<'a> {
             .rfind(|(name, ..)| implies(model, name));
         match weaker.map(|rule| self.decide_by_rule(rule)) {
             Some(refuted @ Decision::Refuted(_)) => refuted,
-            _ => Decision::Open("the check of this model is not exact".to_owned()),
+            _ => Decision::Inexact("the check of this model is not exact"),
         }
     }
 
@@ -207,8 +218,8 @@ impl<'a> Prover<'a> {
                     );
                 }
                 (Outcome::Found(_), _) if versions.interleaved.is_some() => {
-                    return Decision::Open(
-                        "a transaction wrote a key, and then read another's value".to_owned(),
+                    return Decision::Inexact(
+                        "a transaction wrote a key, and then read another's value",
                     );
                 }
                 (Outcome::Found(events), _)

@@ -281,7 +281,8 @@ fn origins(history: &CompactHistory) -> Vec<Origin> {
 
 fn repeated(history: &CompactHistory, key: usize, value: usize) -> String {
     format!(
-        "key {} got the value {} more than once, so a read does not show which write it saw",
+        "key {} got the value {} more than once, so a read does not show which write it saw. \
+         Write each value once",
         Excerpt(&history.keys[key].name),
         Excerpt(&history.values[value])
     )
