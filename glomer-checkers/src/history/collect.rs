@@ -3,6 +3,7 @@
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::HistoryError;
 use glomer_checkers_core::internal::shortened;
+use glomer_checkers_core::objects::is_known_function;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::clock::{Clock, time_text};
@@ -160,6 +161,7 @@ impl<'a> Collector<'a> {
                 )
             })?;
         }
+        let mut warnings = Vec::from_iter(self.leave_out_notes());
         let back = if self.has_times && !self.has_indices {
             self.first_back
         } else {
@@ -167,7 +169,10 @@ impl<'a> Collector<'a> {
         };
         let wrong = self.check_processes();
         if back.is_none() && wrong.is_ok() {
-            return Ok(Collected::new(self.ops, self.origins));
+            return Ok(Collected {
+                warnings,
+                ..Collected::new(self.ops, self.origins)
+            });
         }
         let entries = self.ops.into_iter().enumerate();
         let mut entries: Vec<(Op, Edn)> = entries
@@ -182,7 +187,7 @@ impl<'a> Collector<'a> {
         }
         let (mut operations, others) = paired(entries, back.is_some())
             .map_err(|(origin, message)| self.origins.location(origin).error(message))?;
-        let warning = back.map(|origin| ordered_by_time(self.origins.location(origin)));
+        warnings.extend(back.map(|origin| ordered_by_time(self.origins.location(origin))));
         end_timeouts(&mut operations);
         let ties = ties(&operations);
         let mut ops = in_order(operations, &ties, others);
@@ -191,8 +196,35 @@ impl<'a> Collector<'a> {
             caveats: Vec::from_iter(back.and_then(|_| hidden_order(&ops, 1))),
             ops,
             origins: self.origins,
-            warnings: Vec::from_iter(warning),
+            warnings,
         })
+    }
+
+    /// Treats the `:info` entries of a function that nobody invokes like those of the nemesis, and returns a
+    /// warning. Those of a known function stay, because a read may have seen their effect.
+    fn leave_out_notes(&mut self) -> Option<String> {
+        let starts = self.ops.iter().filter(|op| op.kind == OpType::Invoke);
+        let invoked: FxHashSet<&str> = starts.map(|op| op.f.as_str()).collect();
+        let is_note = |op: &Op| {
+            op.kind == OpType::Info
+                && op.process != Process::Nemesis
+                && !invoked.contains(op.f.as_str())
+                && !is_known_function(&op.f)
+        };
+        let notes: Vec<usize> = self
+            .ops
+            .iter()
+            .enumerate()
+            .filter_map(|(position, op)| is_note(op).then_some(position))
+            .collect();
+        for &position in &notes {
+            self.ops[position].process = Process::Nemesis;
+        }
+        let first = self.origins.location(*notes.first()?);
+        let count = notes.len();
+        Some(format!(
+            "left out {count} of the :info entries, which have no :invoke; the first is {first}"
+        ))
     }
 
     /// Checks that each process has one operation at a time.

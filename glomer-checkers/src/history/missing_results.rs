@@ -33,12 +33,12 @@ pub(super) fn mark(op: &mut Op) {
 }
 
 /// Takes missing results from the `history.txt` beside `file`. Marked entries that still lack theirs get
-/// an unknown outcome.
-pub(super) fn resolve(collected: &mut Collected, file: Option<&Path>) {
+/// an unknown outcome. Returns the question about these, if there are any.
+pub(super) fn resolve(collected: &mut Collected, file: Option<&Path>) -> Option<String> {
     let ops = &mut collected.ops;
     let text_history = file.and_then(text_history_beside);
     if text_history.is_none() && !ops.iter().any(lacks_result) {
-        return;
+        return None;
     }
 
     let bare = bare_completions(ops);
@@ -54,7 +54,7 @@ pub(super) fn resolve(collected: &mut Collected, file: Option<&Path>) {
         });
     }
 
-    let mut count = 0;
+    let mut unknown = Vec::new();
     for (end, start) in bare {
         if lacks_result(&ops[end]) {
             ops[end].value = ops[start].value.clone();
@@ -62,16 +62,17 @@ pub(super) fn resolve(collected: &mut Collected, file: Option<&Path>) {
                 ops[end].error = None;
             } else {
                 ops[end].kind = OpType::Info;
-                count += 1;
+                unknown.push(end);
             }
         }
     }
-    if count > 0 {
-        collected.caveats.push(format!(
-            "the :value is missing in {count} of the :ok entries, so their results are unknown. \
-             Write nil or null for no value"
-        ));
-    }
+    let first = collected.origins.location_of(*unknown.iter().min()?);
+    Some(format!(
+        "the :value is missing in {} of the :ok entries (first in {first}), so their results are unknown. \
+         Write nil or null for no value, and :info for an unknown result. If another key has the result, add \
+         `--field value=value --field result=value --field result=KEY`",
+        unknown.len()
+    ))
 }
 
 /// Returns whether an invocation is a transaction whose result would only repeat it.

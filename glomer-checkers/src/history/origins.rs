@@ -87,6 +87,11 @@ impl Origins {
             .map_or(position, |origin| *origin as usize)
     }
 
+    /// Returns the location of the entry at this position of the history.
+    pub(super) fn location_of(&self, position: usize) -> Location {
+        self.location(self.origin(position))
+    }
+
     fn time(&self, ops: &[Op], position: usize) -> String {
         let origin = self.origin(position);
         let Some(unit) = self.unit else {
@@ -105,7 +110,7 @@ impl Origins {
     }
 
     fn locations_of(&self, start: usize, end: usize) -> String {
-        match [start, end].map(|position| self.location(self.origin(position))) {
+        match [start, end].map(|position| self.location_of(position)) {
             [start, end] if start == end => start.to_string(),
             [Location::Line(start), Location::Line(end)] => format!("lines {start} and {end}"),
             [start, end] => format!("{start} and {end}"),

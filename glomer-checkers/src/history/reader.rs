@@ -55,8 +55,9 @@ const LOG_HEAD: usize = 10_000;
 /// - The usual field names are known in any spelling, even in nested objects. A table may use commas, tabs or semicolons.
 ///   A file may be UTF-8, or UTF-16 with a byte-order mark.
 /// - Lines about faults, lines of plain text and a truncated last line are left out, each with a warning.
-/// - If the values of an unread key such as `node` differ, a valid log ends with "Valid, but …", because it might be invalid
+/// - If the values of an unread key such as `node` differ, a valid log gets no verdict, because it might be invalid
 ///   when checked separately for each value. `--field ignore=node` says that the key does not matter.
+/// - An error beside the outcome `fail` may be a timeout. If the verdict depends on that, the command asks.
 /// - Only the strict form settles whether a `cas` with an error was refused, whether 7 and `"7"` are one key, and whether
 ///   a missing key is the 0 that Go omits.
 /// - If a client sends several requests at once and logs their starts and ends separately, each needs an `id`.
@@ -75,7 +76,7 @@ const LOG_HEAD: usize = 10_000;
 ///   `["cart", 1, 2]` for a `cas`. A single register needs no key in the list.
 /// - A cell of a table is text unless its number prints back the same, so `1.10` differs from `1.1`, and `007` from `7`.
 /// - If all writes of registers have a key, the reads need one, too. If no `get` has a key that a write has, the
-///   command ends with "Valid, but …". So it does for `cas`, `delete` and `release`.
+///   verdict is unknown. For `cas`, `delete` and `release`, the command then ends with "Valid, but …".
 /// - If no `read` or `dequeue` has a key, all keys share one counter, set or queue.
 /// - A fencing token is the result of an `acquire`. If it has a key of its own, name it: `--field result=token`.
 /// - A read of `1.0` or `"1"` from a register counts as the written `1`, with a warning.
@@ -107,6 +108,7 @@ const LOG_HEAD: usize = 10_000;
 /// - Beside a timestamp or a duration, the unit may matter. Then the command asks for it: `--field start=begin:ms`. The units
 ///   are `s`, `ms`, `us` and `ns`.
 /// - An operation never ended if its end is missing, null, 0, -1, `Infinity`, the greatest integer or Go's zero time.
+///   The reader refuses such an entry if its outcome is a success, and any entry with the duration `NaN`.
 ///
 /// # What Jepsen's notation may omit
 ///
@@ -116,8 +118,9 @@ const LOG_HEAD: usize = 10_000;
 /// | `:time`, or the `:f` of a transaction | None. |
 /// | `:process` | None, if it is clear which entry completes which, as when a result repeats the steps of one transaction. |
 /// | the invocations of transactions, as in the README of Elle | Models with real time, such as `strict-serializable`, are unknown at best. |
+/// | the invocation of an `:info` entry, if no workload has its `:f` and no client invokes it | The entry is left out, with a warning. |
 /// | the last element of `[:r key nil]` | None, as in Elle. |
-/// | the `:value` of an `:ok` `read`, `get`, `txn`, `send`, `poll`, `drain`, `generate` or `echo` | The operation is checked like a timeout, but counts as available. A `txn` that only writes has taken effect. |
+/// | the `:value` of an `:ok` `read`, `get`, `txn`, `send`, `poll`, `drain`, `generate` or `echo` | The operation is checked like a timeout, and a valid history gets no verdict. A `txn` that only writes has taken effect. |
 /// | the `:value` of an `:ok` `dequeue` | It found the queue empty. If its result is unknown, log the outcome `:info`. |
 /// | the messages of an `:ok` `poll`, as in `[[:poll]]` | It may have returned any message sent so far. If no other poll returned such a message, the verdict is unknown at best. |
 /// | the reply of an `:ok` `echo`, whose value is `nil` or only its request | The verdict is unknown at best. |

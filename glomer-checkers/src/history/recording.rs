@@ -34,6 +34,8 @@ pub struct Recording {
     /// What the reader assumed, in sentences.
     pub warnings: Vec<String>,
     caveat: Option<String>,
+    /// The warning about missing results, which must be settled before the history counts as valid.
+    question: Option<String>,
     format: Format,
     /// Each entry's location and timestamp in the file.
     origins: Origins,
@@ -66,6 +68,7 @@ impl Recording {
             history: History(collected.ops),
             caveat: collected.caveats.first().cloned(),
             warnings: [collected.warnings, collected.caveats].concat(),
+            question: None,
             format,
             origins: collected.origins,
             is_truncated: false,
@@ -73,8 +76,12 @@ impl Recording {
     }
 
     pub(super) fn from_jepsen(mut collected: Collected, file: Option<&Path>) -> Recording {
-        missing_results::resolve(&mut collected, file);
-        Recording::from_tool("Jepsen", collected)
+        let question = missing_results::resolve(&mut collected, file);
+        collected.warnings.extend(question.clone());
+        Recording {
+            question,
+            ..Recording::from_tool("Jepsen", collected)
+        }
     }
 
     pub(super) fn from_tool(tool: &'static str, collected: Collected) -> Recording {
@@ -299,13 +306,16 @@ impl Recording {
     /// ```
     ///
     /// # Errors
-    /// Returns an error if another reading has another verdict. The message names the guess and the
-    /// options that settle it, and shows how to convert the log to the strict form.
+    /// Returns an error if another reading has another verdict, or if an unread key or a missing result may
+    /// hide an anomaly. The message names the guess and the options that settle it.
     pub fn confirm(
         &self,
         validity: Validity,
         check: impl Fn(&History) -> Validity,
     ) -> Result<(), String> {
+        if let (Some(question), Validity::True) = (&self.question, validity) {
+            return Err(format!("no verdict, because {question}."));
+        }
         let Format::Guessed { log, named, text } = &self.format else {
             return Ok(());
         };

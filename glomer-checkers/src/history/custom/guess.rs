@@ -32,16 +32,8 @@ pub(super) enum Effect {
     Proves,
     /// It can change any verdict.
     Changes,
-}
-
-impl Effect {
-    pub(super) fn likely_if(is_likely: bool) -> Effect {
-        if is_likely {
-            Effect::Changes
-        } else {
-            Effect::Explains
-        }
-    }
+    /// It may hide an anomaly in a way that no trial shows, so a valid history gets no verdict.
+    Hides,
 }
 
 /// One way to read a file.
@@ -168,6 +160,10 @@ pub(in crate::history) fn overturned(
         all.filter(|(_, reading)| effects.contains(&reading.effect))
             .collect()
     };
+    let hiding = with(&[Effect::Hides]);
+    if !is_invalid && !hiding.is_empty() {
+        return Err(refusal("it depends on a guess", &hiding, guesses));
+    }
     let (monotone, others) = if is_invalid {
         (
             with(&[Effect::Relaxes]),

@@ -17,7 +17,7 @@ use super::names::Field;
 use super::outcomes::Outcomes;
 use super::resolution::Resolution;
 use super::times::{duration_with_unit, is_never};
-use super::unread::{Unread, unread_caveat};
+use super::unread::Unread;
 use super::values::{find_nil, increments, require_values, settle_pairs};
 use super::words::{FAULT, is_known, is_write, some_of, text};
 use crate::history::clock::{Time, time_text};
@@ -131,6 +131,10 @@ impl<'a> Operations<'a> {
         let mut op = self.request(entry, f);
         if mapping.form == Form::Whole {
             let (start, end) = self.span(entry).map_err(wrong)?;
+            if end.is_none() && self.outcomes.says_success(entry) {
+                let message = "succeeded, but has no end or duration. Add the time, or log its outcome as unknown";
+                return Err(wrong(message.to_owned()));
+            }
             op.time = start.0;
             op.index = self.origins.push(location, Some(&start.1));
             self.conditions.watch(mapping, entry, op.index);
@@ -141,7 +145,7 @@ impl<'a> Operations<'a> {
                     index,
                     ..op.clone()
                 };
-                self.outcomes.read(entry, &mut end);
+                self.outcomes.read(entry, &mut end, location);
                 end
             });
             let last = completion.as_ref().unwrap_or(&op).index;
@@ -163,7 +167,7 @@ impl<'a> Operations<'a> {
         self.conditions.watch(mapping, entry, op.index);
         if !is_start {
             op.kind = OpType::Ok;
-            self.outcomes.read(entry, &mut op);
+            self.outcomes.read(entry, &mut op, location);
         }
         self.unread
             .iter_mut()
@@ -269,7 +273,9 @@ impl<'a> Operations<'a> {
     fn moment(&mut self, field: Field, entry: &Edn) -> Result<Option<Moment>, String> {
         let mut columns = self.mapping.all(field);
         let cell = columns.find_map(|column| Some((column, column.value_in(entry)?)));
-        let Some((column, value)) = cell.filter(|(_, value)| !is_never(value)) else {
+        let is_nan = |value: &Edn| time_text(value).parse().is_ok_and(f64::is_nan);
+        let is_given = |value: &Edn| !is_never(value) || field == Field::Duration && is_nan(value);
+        let Some((column, value)) = cell.filter(|(_, value)| is_given(value)) else {
             return Ok(None);
         };
         let time = match Time::from_edn(value).or_else(|| column.times.dates.read(value)) {
@@ -283,7 +289,7 @@ impl<'a> Operations<'a> {
             None => None,
         };
         let time = time.ok_or_else(|| match field {
-            Field::Duration => format!("has the duration {value}, which is not a time"),
+            Field::Duration => format!("has the duration {value}, which is not a time. Write a number, or null if the operation never ended"),
             _ => format!(
                 "cannot be read: {}",
                 column.times.refusal(&column.name, value)
@@ -393,7 +399,7 @@ impl<'a> Operations<'a> {
             warnings.push(format!("the reader made {more} more such guesses"));
         }
         guesses.retain(Guess::is_open);
-        let mut caveats = Vec::from_iter(unread_caveat(&self.unread, &self.whole));
+        let mut caveats = Vec::new();
         let description = self.describe(arguments, &nil_words);
         warnings.extend(self.left_out.map(|(count, first)| match count {
             1 => format!("left out {first}, which is not an operation of a client"),

@@ -1,5 +1,7 @@
 //! Decides the outcome of each operation from the words of its entry, and from its function.
 
+use std::collections::BTreeMap;
+
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::HistoryError;
 use glomer_checkers_core::internal::Excerpt;
@@ -100,6 +102,8 @@ pub(super) struct Outcomes<'a> {
     unclear: Vec<Location>,
     /// The ends of each `cas` that counts as done or refused, by its answer.
     answers: FxHashMap<Option<bool>, Vec<Location>>,
+    /// The errors beside the outcome `fail` that may be timeouts, as patterns, each with its first location.
+    errors_of_failures: BTreeMap<String, Location>,
 }
 
 impl<'a> Outcomes<'a> {
@@ -123,6 +127,7 @@ impl<'a> Outcomes<'a> {
             without_end: 0,
             unclear: Vec::new(),
             answers: FxHashMap::default(),
+            errors_of_failures: BTreeMap::new(),
         }
     }
 
@@ -159,8 +164,16 @@ impl<'a> Outcomes<'a> {
         }
     }
 
+    /// Returns whether an entry has a word for success, and no error.
+    pub(super) fn says_success(&self, entry: &Edn) -> bool {
+        let mapping = self.mapping;
+        let word = mapping.get(Field::Outcome, entry).map(whole_text);
+        word.is_some_and(|word| mapping.named.outcome(&word) == Meaning::Ok)
+            && mapping.get(Field::Error, entry).is_none_or(is_blank)
+    }
+
     /// Reads the words, the error and the result of an entry into its end.
-    pub(super) fn read(&mut self, entry: &Edn, end: &mut Op) {
+    pub(super) fn read(&mut self, entry: &Edn, end: &mut Op, location: Location) {
         let mapping = self.mapping;
         let named = self.mapping.named;
         let mut said = Said::default();
@@ -185,6 +198,12 @@ impl<'a> Outcomes<'a> {
             if let Some(error) = column.value_in(entry).filter(|error| !is_blank(error)) {
                 let word = whole_text(error);
                 let signal = self.signal(column, &word, || named.error(&word));
+                if matches!(
+                    self.meaning(Some(signal)),
+                    Meaning::Info | Meaning::UnclearError
+                ) {
+                    self.doubt_failure(&mut said, word, end, location);
+                }
                 self.hear(&mut said, signal);
                 if self.meaning(Some(signal)) != Meaning::Ok {
                     end.error = Some(error.clone());
@@ -207,6 +226,33 @@ impl<'a> Outcomes<'a> {
         }
         self.said.resize(end.index + 1, Said::default());
         self.said[end.index] = said;
+    }
+
+    /// Handles an error that may be a timeout, if it stands beside `fail`. The user's word for the error decides.
+    fn doubt_failure(&mut self, said: &mut Said, error: String, end: &Op, location: Location) {
+        let named = self.mapping.named;
+        let Some(outcome) = said.signal.map(|signal| &self.signals[signal as usize]) else {
+            return;
+        };
+        if outcome.meaning != Meaning::Fail || named.given_meaning(&outcome.word).is_some() {
+            return;
+        }
+        match named
+            .given_meaning(&error)
+            .or(named.patterned_meaning(&error))
+        {
+            Some(Meaning::Fail) => {}
+            Some(_) => said.signal = None,
+            None => {
+                let pattern = pattern(&error, end.key());
+                let word = if pattern.contains(char::is_alphabetic) {
+                    pattern
+                } else {
+                    error
+                };
+                self.errors_of_failures.entry(word).or_insert(location);
+            }
+        }
     }
 
     /// Returns the signal of a result such as `"OK"` or `false`, unless clients write such values.
@@ -536,7 +582,16 @@ impl<'a> Outcomes<'a> {
             }),
             _ => None,
         });
+        let failures = self.errors_of_failures.iter().map(|(error, first)| {
+            let readings = [(Effect::None, FAIL), (Effect::Relaxes, INFO)]
+                .map(|(effect, (name, case))| Reading::new(effect, case).word(name, error));
+            let error = Excerpt(&error.as_str().into());
+            let description =
+                format!("`fail` with the error {error} (first in {first}) counts as no effect");
+            Guess::new(description, readings.into())
+        });
         guesses
+            .chain(failures)
             .chain(self.guesses_about_refusals())
             .chain(self.guess_about_deletions())
             .collect()

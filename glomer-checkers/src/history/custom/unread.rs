@@ -13,8 +13,7 @@ use super::names::{Field, words};
 use super::outcomes::Outcomes;
 use super::survey::Column;
 use super::words::{
-    Meaning, among, http_meaning, is_blank, is_increment, is_reader, is_write, some_of, text,
-    usual_meaning,
+    Meaning, among, http_meaning, is_blank, is_increment, is_reader, is_write, text, usual_meaning,
 };
 use crate::history::entry::{Op, OpType};
 use crate::history::order::Whole;
@@ -116,6 +115,11 @@ impl<'a> Unread<'a> {
             ""
         };
         readings.extend(self.as_fields(mapping, operations, is_by_client));
+        // No trial tells the name of an object from that of a server: either splits a valid log into invalid ones.
+        readings.extend(
+            self.differs(operations)
+                .then(|| Reading::new(Effect::Hides, "")),
+        );
         readings.push(Reading::new(Effect::None, "it does not matter").field("ignore", name));
         let mut guess = Guess::new(format!("the key `{name}` is not read{more}"), readings);
         guess.needs_warning = may_be_outcome;
@@ -185,8 +189,13 @@ impl<'a> Unread<'a> {
         let has_numbers = column.times.count == column.count;
         let differs = self.differs(operations);
         let is_open = mapping.has(Field::Key) || mapping.lacks(Field::Key);
-        if differs && is_open && (self.names_object() || !self.isolates_reads(operations)) {
-            let effect = Effect::likely_if(self.names_object());
+        if differs && is_open {
+            let is_futile = self.isolates_reads(operations);
+            let effect = if is_futile {
+                Effect::None
+            } else {
+                Effect::Explains
+            };
             offer(Field::Key, effect, "it names the object of an operation");
         }
         let is_token = words(column.key())
@@ -214,20 +223,8 @@ impl<'a> Unread<'a> {
             );
         }
         let repeats = column.has_more_words || column.words.len() < column.count;
-        // Only the holder may release a lock.
-        let is_holder = functions.contains("release")
-            && !column.times.has_fractions
-            && column.booleans() == 0
-            && Field::Duration
-                .rank(column.key())
-                .or(Field::Time.rank(column.key()))
-                .is_none();
-        if differs && mapping.lacks(Field::Process) && (repeats || is_holder) {
-            offer(
-                Field::Process,
-                Effect::likely_if(is_holder),
-                "it names the client",
-            );
+        if differs && mapping.lacks(Field::Process) && repeats {
+            offer(Field::Process, Effect::Explains, "it names the client");
         }
         let is_time = column.times.count == entries
             && (column.has_more_words || 2 * column.words.len() > entries);
@@ -271,15 +268,6 @@ impl<'a> Unread<'a> {
         };
         let alone = reads().filter(|operation| !written.contains(&object(operation)));
         self.column.has_more_words && 2 * alone.count() > reads().count()
-    }
-
-    /// Returns whether the name of the key suggests an object, as `queue_id` does, and its values differ.
-    fn names_object(&self) -> bool {
-        let objects = "queue lock table bucket collection namespace object resource";
-        let mut words = words(self.column.key());
-        words.retain(|word| !among(word, "id name key"));
-        let is_object = matches!(words.as_slice(), [word] if among(word, objects));
-        is_object && self.column.booleans() == 0 && self.column.words.len() > 1
     }
 
     /// Returns the readings in which this key says whether a `cas` was refused.
@@ -366,15 +354,6 @@ impl<'a> Unread<'a> {
             )])
             .collect()
     }
-}
-
-/// Returns a warning about the keys that may name objects. No trial tells such a name from that of a
-/// server, because either splits a valid log into invalid ones.
-pub(super) fn unread_caveat(unread: &[Unread<'_>], operations: &[Whole]) -> Option<String> {
-    let keys = unread.iter().filter(|key| key.differs(operations));
-    let keys = some_of(keys.map(|key| &key.column.name));
-    let advice = "Use the strict form if one matters, or else add `--field ignore=KEY`";
-    (!keys.is_empty()).then(|| format!("unread keys may hide an anomaly: {keys}. {advice}"))
 }
 
 /// Returns whether the values of one group differ.

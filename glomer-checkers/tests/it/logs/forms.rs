@@ -668,7 +668,11 @@ fn no_form_of_a_log_changes_its_verdict() {
         let operations = history(&mut dice, is_correct);
         let form = Form::draw(&mut dice);
         let log = form.write(&operations, &mut dice);
-        let plain = judge(&reader(""), &log);
+        let mut plain = judge(&reader(""), &log);
+        // No reader can know whether this key matters.
+        if plain.1.contains("`--field ignore=server`") {
+            plain = judge(&reader("--field ignore=server"), &log);
+        }
         let described = form.verdict(&log);
         let (refused, all) = &mut counts[usize::from(form.has_usual_names())];
         *refused += u64::from(plain.0.is_none());

@@ -187,14 +187,9 @@ fn each_unread_key_is_tried_before_a_log_is_invalid() {
             expect_advice(&with("1"), &advice, VALID);
             expect_advice(&with("1"), &format!("--field ignore={name}"), INVALID);
             expect(&with("3"), "", INVALID, "read 3");
-            // The key may name the server, so the log stays valid.
-            expect(
-                &with("2"),
-                "",
-                VALID,
-                &format!("may hide an anomaly: {name}"),
-            );
-            expect(&with("2"), &advice, INVALID, "read 2");
+            // The key may name the server, or the object.
+            expect_advice(&with("2"), &format!("--field ignore={name}"), VALID);
+            expect_advice(&with("2"), &advice, INVALID);
             expect_advice(
                 &log(&[&entry("put", 8, "1"), &entry("get", 9, "null")]),
                 &advice,
@@ -846,7 +841,7 @@ fn a_mutex_may_have_lock_and_unlock() {
     let alone = log(&["Lock", "Unlock", "Lock"]).replace("ben", "anna");
     expect(&alone, "", VALID, "Checking as mutex");
     let routed = log(&[r#"lock "via": "r0""#, r#"unlock "via": "r1""#]).replace("ben", "anna");
-    expect(&routed, "", VALID, "not read: via");
+    expect_advice(&routed, "--field ignore=via", VALID);
 }
 
 #[test]
@@ -1071,13 +1066,13 @@ fn an_unread_key_of_writes_may_be_their_condition() {
             r#"get "value": 3"#,
         ])
     };
-    expect(&with(2), "", VALID, "not read: prev");
+    expect_advice(&with(2), "--field ignore=prev", VALID);
     expect_advice(&with(1), "--field expected=prev", INVALID);
     expect_advice(&with(1), "--field ignore=prev", VALID);
-    expect(&with(9).replace("prev", "ttl"), "", VALID, "not read: ttl");
+    expect_advice(&with(9).replace("prev", "ttl"), "--field ignore=ttl", VALID);
     // Reads have no condition.
     let sender = with(2).replace(r#""op""#, r#""from": "n1", "op""#);
-    expect(&sender, "", VALID, "not read: from");
+    expect(&sender, "--field ignore=prev", VALID, "not read: from");
 }
 
 #[test]
@@ -1169,7 +1164,7 @@ fn fencing_tokens_under_a_key_of_their_own_get_a_question() {
         log(&[r#"acquire "token": 5"#, "release", &again]).replace("ben", "anna")
     };
     expect_advice(&with(4), "--field result=token", INVALID);
-    expect(&with(6), "", VALID, "not read: token");
+    expect_advice(&with(6), "--field ignore=token", VALID);
     let beside_result: String = with(4).replace(r#""token""#, r#""result": true, "token""#);
     expect_advice(
         &beside_result,
@@ -1194,14 +1189,14 @@ fn a_flag_of_a_cas_that_returned_true_is_not_a_failure() {
         r#"cas "expected": 2, "value": 3, "result": true, "retried": false"#,
         r#"get "value": 3, "retried": false"#,
     ]);
-    expect(&retried, "", VALID, "not read: retried");
+    expect_advice(&retried, "--field ignore=retried", VALID);
     let unread = log(&[
         r#"put "value": 1, "retried": true"#,
         r#"put "value": 2, "retried": true"#,
         r#"cas "expected": 2, "value": 3, "result": true, "retried": false"#,
         r#"put "value": 4, "retried": false"#,
     ]);
-    expect(&unread, "", VALID, "not read: retried");
+    expect_advice(&unread, "--field ignore=retried", VALID);
 }
 
 #[test]
@@ -1211,5 +1206,81 @@ fn a_note_does_not_replace_the_results_of_cas() {
         r#"cas "expected": 5, "value": 2, "result": false"#,
         r#"cas "expected": 1, "value": 2, "result": true, "note": "slow""#,
     ]);
-    expect(&noted, "", VALID, "not read: note");
+    expect_advice(&noted, "--field ignore=note", VALID);
+}
+
+#[test]
+fn a_failure_with_an_error_may_be_a_timeout() {
+    let with = |error: &str, read: u8| {
+        log(&[
+            r#"put "value": 1, "status": "ok""#,
+            &format!(r#"put "value": 2, "status": "fail"{error}"#),
+            &format!(r#"get "value": {read}, "status": "ok""#),
+        ])
+    };
+    let timeout = r#", "error": "timeout""#;
+    expect_advice(&with(timeout, 2), "--word info=timeout", VALID);
+    expect_advice(&with(timeout, 2), "--word fail=timeout", INVALID);
+    let sentence = with(r#", "error": "no reply after 500ms""#, 2);
+    expect_advice(&sentence, "--word 'info=no reply after *'", VALID);
+    // These verdicts do not depend on the error.
+    expect(&with(timeout, 1), "", VALID, "1 failed");
+    expect(&with(timeout, 3), "", INVALID, "read 3");
+    expect(&with("", 2), "", INVALID, "read 2");
+    expect(&with(timeout, 2), "--word fail=fail", INVALID, "read 2");
+}
+
+#[test]
+fn a_duration_that_is_no_number_does_not_mean_no_end() {
+    let with = |fields: &str| {
+        format!(
+            r#"{{"op": "put", "value": 1, "start": 0, "duration": 5}}
+               {{"op": "put", "value": 2, "start": 10, {fields}}}
+               {{"op": "get", "value": 1, "start": 20, "duration": 5}}"#
+        )
+    };
+    expect(&with(r#""duration": 5"#), "", INVALID, "read 1");
+    expect(
+        &with(r#""duration": NaN"#),
+        "",
+        REFUSED,
+        "which is not a time",
+    );
+    for duration in ["null", "-3", r#""None""#, r#""""#, "Infinity"] {
+        let ended = |status| with(&format!(r#""duration": {duration}, "status": "{status}""#));
+        expect(&ended("ok"), "", REFUSED, "succeeded, but has no end");
+        expect(&ended("timeout"), "", VALID, "1 unknown (no end)");
+    }
+}
+
+#[test]
+fn a_date_may_have_the_name_of_its_month() {
+    let start_of_get = |date: &str| {
+        let log = format!(
+            r#"{{"op": "put", "value": 1, "start": "2026-03-04T13:00:00Z", "end": "2026-03-04T13:00:01Z"}}
+               {{"op": "get", "value": 1, "start": "{date}", "end": "2026-03-04T14:00:00Z"}}"#
+        );
+        reader("").read(&log).unwrap().history.0[2].time
+    };
+    for date in [
+        "4 Mar 2026 13:00:05",
+        "04 March 2026, 13:00:05",
+        "04-MAR-26 13:00:05",
+        "4-Mar-2026 1:00:05 PM",
+        "Mar 4, 2026, 1:00:05 PM",
+        "March 4, 2026 13:00:05",
+        "04/Mar/2026:14:00:05 +0100",
+        "Wed, 04 Mar 2026 13:00:05 GMT",
+        "Wed Mar 04 2026 14:00:05 GMT+0100 (Central European Time)",
+    ] {
+        assert_eq!(start_of_get(date), 5_000_000_000, "{date}");
+    }
+}
+
+#[test]
+fn a_table_may_have_any_line_end() {
+    let rows = ["op;value;start;end", "put;1;0;1", "put;2;2;3", "get;1;4;5"];
+    for end in ["\n", "\r\n", "\r"] {
+        expect(&rows.join(end), "", INVALID, "It ended at 5 (line 4)");
+    }
 }

@@ -77,7 +77,8 @@ fn no_object_is_blamed_for_a_missing_value() {
         for file in files(&[first, second]) {
             assert_ne!(check(object, &file).validity(), False, "{file}");
             let recording = Reader::new().read(&file).unwrap();
-            assert!(recording.caveat().is_some(), "{file}");
+            assert!(recording.confirm(True, |_| True).is_err(), "{file}");
+            assert_eq!(recording.confirm(False, |_| False), Ok(()), "{file}");
             let total = availability(&recording.history, Some(Availability::Total));
             assert_eq!(total.validity(), True, "{file}");
         }
@@ -172,7 +173,7 @@ fn the_text_history_supplies_missing_results() {
         let recording = open(&files(&[first, bare])[0], &text);
         assert_eq!(recording.history, whole.parse().unwrap());
         assert_eq!(recording.warnings.len(), 1);
-        assert_eq!(recording.caveat(), None);
+        assert_eq!(recording.confirm(True, |_| True), Ok(()));
         assert!(open(&whole, &text).warnings.is_empty());
     }
 }

@@ -322,7 +322,7 @@ fn the_workload_follows_from_the_operations() {
     let output = check(&[&recorded("pn_lossy")], "");
     assert_eq!(output.status.code(), Some(1), "{output:?}");
     assert!(
-        text(&output.stderr).starts_with("Checking as g-counter\n")
+        text(&output.stderr).starts_with("Checking as pn-counter\n")
             && answer(&output).starts_with("Why: "),
         "{output:?}"
     );
@@ -345,21 +345,21 @@ fn the_workload_follows_from_the_operations() {
 #[test]
 fn a_run_in_a_store_knows_its_workload() {
     let dir = tempfile::tempdir().unwrap();
-    let run = dir.path().join("store/pn-counter/20261224T015144");
+    let run = dir.path().join("store/g-counter/20261224T015144");
     std::fs::create_dir_all(&run).unwrap();
     std::fs::copy(recorded("pn_lossy"), run.join("history.edn")).unwrap();
     // The name of a folder alone does not make it a run.
     let output = check(&[run.to_str().unwrap()], "");
     assert!(
-        text(&output.stderr).contains("\nChecking as g-counter\n"),
+        text(&output.stderr).contains("\nChecking as pn-counter\n"),
         "{output:?}"
     );
-    let log = "INFO Command line:\nlein run test -w pn-counter --bin node\n";
+    let log = "INFO Command line:\nlein run test -w g-counter --bin node\n";
     std::fs::write(run.join("jepsen.log"), log).unwrap();
     let output = check(&[run.to_str().unwrap()], "");
     assert_eq!(output.status.code(), Some(1), "{output:?}");
     assert!(
-        text(&output.stderr).contains("\nChecking as pn-counter\n"),
+        text(&output.stderr).contains("\nChecking as g-counter\n"),
         "{output:?}"
     );
 }

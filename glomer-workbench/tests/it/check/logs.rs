@@ -324,23 +324,17 @@ fn a_terminal_gets_sentences_in_the_terms_of_the_file() {
         valid.ends_with("not read: nothing\nEverything looks good!\n"),
         "{valid}"
     );
-    let shelves = log(&[
-        r#"put "shelf": "a", "value": 1"#,
-        r#"get "shelf": "b", "value": 1"#,
-    ]);
     // The ends have another unit than the starts.
     let overlapping = r#"
         {"process": 1, "f": "write", "key": 0, "value": 1, "outcome": "ok", "start": 1, "end": 2000}
         {"process": 2, "f": "write", "key": 0, "value": 2, "outcome": "ok", "start": 3, "end": 4000}
         {"process": 3, "f": "read", "key": 0, "result": 1, "outcome": "ok", "start": 5, "end": 6000}"#;
-    for (log, caveat) in [(shelves.as_str(), "shelf"), (overlapping, "no order")] {
-        let shown = shown(log);
-        let closing = shown.split_once("\nValid, but ");
-        assert!(
-            closing.is_some_and(|halves| halves.1.contains(caveat)),
-            "{shown}"
-        );
-    }
+    let shown = shown(overlapping);
+    let closing = shown.split_once("\nValid, but ");
+    assert!(
+        closing.is_some_and(|halves| halves.1.contains("no order")),
+        "{shown}"
+    );
 }
 
 #[test]
@@ -418,14 +412,25 @@ fn a_function_that_never_ended_gets_a_warning() {
 }
 
 #[test]
-fn a_function_whose_keys_no_other_has_gets_a_warning() {
+fn a_function_whose_keys_no_other_has_is_named() {
     let put = r#"put "key": "user:1", "value": 1"#;
     let unread: String = log(&[
         put,
         r#"get "key": "1", "value": null"#,
         r#"delete "key": "1""#,
     ]);
-    expect(&unread, "", VALID, "no `get` has a key that any `put` has");
+    expect(
+        &unread,
+        "",
+        UNKNOWN,
+        "no `get` has a key that any `put` has",
+    );
+    let undeleted = log(&[
+        put,
+        r#"get "key": "user:1", "value": 1"#,
+        r#"delete "key": "1""#,
+    ]);
+    expect(&undeleted, "", VALID, "no `delete` has a key that");
     let acquire = r#"acquire "key": "a""#;
     let unreleased: String = log(&[acquire, "release", acquire]);
     expect(&unreleased, "", INVALID, "no `release` has a key that");

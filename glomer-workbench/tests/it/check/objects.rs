@@ -5,8 +5,8 @@ use std::fs;
 use glomer_test_support::{Sandbox, printed};
 
 use crate::GLOMER;
-use crate::check::command::check;
-use crate::check::logs::{INVALID, REFUSED, VALID, expect};
+use crate::check::command::{check, text};
+use crate::check::logs::{INVALID, REFUSED, UNKNOWN, VALID, expect};
 
 /// Returns a history in Jepsen's notation. Each operation, such as `ok add 5`, ends before the next begins.
 fn history(operations: &str) -> String {
@@ -47,18 +47,147 @@ fn a_wrong_sum_is_shown_with_the_possible_ones() {
 }
 
 #[test]
-fn with_too_many_sums_only_the_bounds_are_checked() {
+fn with_too_many_sums_a_lagging_read_is_unknown() {
     let adds: Vec<_> = (0..30)
-        .map(|power| format!("info add {}", 3_i64.pow(power)))
+        .map(|power| format!("ok add {}", 3_i64.pow(power)))
         .collect();
-    let with_read = |sum| history(&format!("{}; ok read {sum}", adds.join("; ")));
+    let total = (3_i64.pow(30) - 1) / 2;
+    let with_read = |sum| {
+        history(&format!(
+            "{}; ok read {sum}; final read {total}",
+            adds.join("; ")
+        ))
+    };
     expect(
         &with_read(2),
         "",
-        VALID,
-        "found no anomaly, but did not prove that each read is a sum",
+        UNKNOWN,
+        "did not prove that each read is a sum",
     );
-    expect(&with_read(-2), "", INVALID, "the sum was at least 0");
+    expect(&with_read(-2), "", INVALID, "the additions allowed 0 to");
+}
+
+#[test]
+fn a_counter_goes_back_only_if_it_may_lag() {
+    let back = "ok add 1; info add 5; ok read 6; ok read 1";
+    expect(
+        &history(back),
+        "",
+        INVALID,
+        "no order of operations explains read 1",
+    );
+    expect(&history(&format!("{back}; final read 6")), "", VALID, "");
+}
+
+#[test]
+fn a_lost_subtraction_is_named_if_nothing_else_explains_the_sum() {
+    let lost = history("ok add 40; ok add -7; ok add 100; final read 140");
+    expect(&lost, "", INVALID, "Checking as pn-counter");
+    expect(&lost, "-w counter", INVALID, "grows and shrinks");
+    expect(
+        &lost,
+        "",
+        INVALID,
+        "The difference equals the addition of -7 at line 4",
+    );
+    // 3 and 4 may have been counted twice.
+    let ambiguous = check(
+        &["-"],
+        &history("ok add 3; ok add 4; ok add -7; final read 7"),
+    );
+    assert_eq!(ambiguous.status.code(), Some(INVALID));
+    assert!(!text(&ambiguous.stderr).contains("The difference"));
+}
+
+#[test]
+fn a_verdict_that_depends_on_the_meaning_of_nil_gets_a_question() {
+    for (workload, operations) in [
+        ("lin-kv", "ok write 1; ok read 1; ok read nil"),
+        ("multi-register", "ok txn [[:w 0 1]]; ok txn [[:r 0 nil]]"),
+    ] {
+        let log = history(operations);
+        let with = |meaning| format!("-w {workload} --nil-reads {meaning}");
+        expect(
+            &log,
+            &format!("-w {workload}"),
+            REFUSED,
+            "`--nil-reads empty`",
+        );
+        expect(&log, &with("empty"), INVALID, "no order of operations");
+        expect(&log, &with("unknown"), VALID, "");
+    }
+    expect(
+        &history("ok read nil; ok write 1; ok read 1"),
+        "",
+        VALID,
+        "",
+    );
+    let stale = history("ok write 1; ok read nil; ok write 2; ok read 1");
+    expect(&stale, "", INVALID, "explains read 1");
+    let counter = history("ok add 1; ok read 1");
+    expect(&counter, "--nil-reads empty", REFUSED, "has no effect");
+}
+
+#[test]
+fn a_missing_value_gets_a_question_that_settles_it() {
+    let log = history("ok add 1; ok read #{1}; ok read #{}").replace(":value #{}", ":got #{}");
+    expect(&log, "", REFUSED, "(first in line 6)");
+    let answer = "--field value=value --field result=value --field result=got";
+    expect(&log, "", REFUSED, &answer.replace("got", "KEY"));
+    expect(&log, answer, INVALID, "value 1 is lost");
+}
+
+#[test]
+fn reads_of_other_keys_than_the_written_ones_show_nothing() {
+    let log = history(r#"ok write [7 1]; ok get ["7" nil]"#);
+    expect(&log, "", UNKNOWN, "no `get` has a key that any `write` has");
+}
+
+#[test]
+fn info_entries_without_an_invocation_are_left_out_unless_they_may_be_operations() {
+    let with = |f| {
+        format!("{{:type :info, :f :{f}, :value 2, :process 0}}\n")
+            + &history("ok write 1; ok read 1")
+    };
+    expect(
+        &with("set-up"),
+        "",
+        VALID,
+        "left out 1 of the :info entries",
+    );
+    expect(&with("write"), "", REFUSED, "that it did not invoke");
+    expect(&with("incr"), "", REFUSED, "that it did not invoke");
+}
+
+#[test]
+fn a_read_of_a_pair_does_not_give_a_register_keys() {
+    let log = history(r#"ok write 6; ok read ["row" 6]"#);
+    expect(&log, "", INVALID, r#"No operation wrote ["row" 6]"#);
+}
+
+#[test]
+fn long_lists_are_shown_where_they_differ() {
+    let list = |wrong: u64| {
+        let elements = (1..=80).map(|element| if element == wrong { 0 } else { element });
+        format!("{:?}", elements.collect::<Vec<u64>>())
+    };
+    let appends: String = (0..=80)
+        .map(|element| format!("[:append :x {element}]"))
+        .collect();
+    let after_appends = |rest: String| history(&format!("ok txn [{appends}]; ok txn {rest}"));
+    let [whole, changed] = [list(0), list(40)];
+    expect(
+        &after_appends(format!("[[:append :x 99] [:r :x {whole}]]")),
+        "",
+        INVALID,
+        "as [… 75 76 77 78 79 80], but its own earlier reads and writes imply [... 99]",
+    );
+    expect(
+        &after_appends(format!("[[:r :x {whole}] [:r :x {changed}]]")),
+        "",
+        INVALID,
+        "as [… 36 37 38 39 0 41 …], but its own earlier reads and writes imply [… 36 37 38 39 40 41 …]",
+    );
 }
 
 #[test]
@@ -86,7 +215,7 @@ fn only_a_linearizable_queue_must_keep_its_order() {
         ("ok dequeue nil; ok drain [5 6]", INVALID, "seemed empty"),
         (
             "ok enqueue 5; ok drain [5 6 5]",
-            VALID,
+            UNKNOWN,
             "did not prove that the queue is linearizable",
         ),
         (
