@@ -211,12 +211,8 @@ impl<'a> Collector<'a> {
                 && !invoked.contains(op.f.as_str())
                 && !is_known_function(&op.f)
         };
-        let notes: Vec<usize> = self
-            .ops
-            .iter()
-            .enumerate()
-            .filter_map(|(position, op)| is_note(op).then_some(position))
-            .collect();
+        let positions = 0..self.ops.len();
+        let notes: Vec<usize> = positions.filter(|&at| is_note(&self.ops[at])).collect();
         for &position in &notes {
             self.ops[position].process = Process::Nemesis;
         }

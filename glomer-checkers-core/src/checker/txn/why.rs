@@ -46,6 +46,8 @@ const STEPS: usize = 6;
 const FORCED_ORDERS: usize = 4;
 /// The maximum number of elements of a list in the description.
 const ELEMENTS: usize = 6;
+/// The length up to which a comparison shows a whole list.
+const WHOLE_BYTES: usize = 80;
 
 /// The first case of an anomaly. Texts refer to transactions by the index of their end, such as
 /// `T17`.
@@ -469,6 +471,10 @@ fn end_of(value: &Edn) -> String {
 /// Returns a value. Of a long list, shows only where it first differs from `other`. A list that begins
 /// with `...` has only its end.
 pub(super) fn beside(value: &Edn, other: &Edn) -> String {
+    let whole = value.to_string();
+    if whole.len() <= WHOLE_BYTES {
+        return whole;
+    }
     let [own, others] = [value, other].map(|list| list.as_seq().unwrap_or_default());
     let is_same = |(one, another): &(&Edn, &Edn)| one == another;
     let is_end = |list: &[Edn]| matches!(list.first(), Some(Edn::Symbol(_)));
