@@ -228,6 +228,8 @@ fn split(text: &str, at: u8) -> Option<Vec<&str>> {
             b'\\' => index += 1,
             b'"' => in_string = !in_string,
             _ if in_string => {}
+            // A `char` may be a bracket, a quote or the separator.
+            b'\'' if bytes.get(index + 2) == Some(&b'\'') => index += 2,
             b'{' | b'[' | b'(' => depth += 1,
             b'}' | b']' | b')' => depth = depth.checked_sub(1)?,
             byte if byte == at && depth == 0 => {

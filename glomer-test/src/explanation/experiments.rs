@@ -39,6 +39,7 @@ pub struct Experiments {
 pub struct TurnLog {
     pub(crate) node: String,
     pub(crate) time: i64,
+    pub(crate) operation: usize,
     pub(crate) lines: Vec<String>,
 }
 

@@ -12,7 +12,7 @@
 //! | `causes` | Each is `{"message": 17}` for the fate of the message with that number, `"lost-memory"`, `"stale-reads"`, or `"each-fault"` if the run needs all its faults. |
 //! | `trails` | Each has its `operation`, `key`, `value` and `rows`. A row has a `turn` (`time`, `node`, `message`), the equal turns of `others`, an `event` with a `type`, a `function` (`name`, `location`), and may have the index of a `lookalike` operation. |
 //! | `turns` | `rows` with `time`, `node`, `function`, `input`, `timer`, `changes` and `sent`, and the `idle` functions. |
-//! | `logged` | The `lines` that a `node` logged at the `time` at which it got the request that failed. |
+//! | `logged` | The `lines` that a `node` logged at the `time` at which it got the `operation` that failed. |
 //! | `stall` | The `handlers` of the messages that the reason names, by message number, and the `fields` that the stuck node's last `restart` and the `peer_restarts` changed. |
 //! | `impact` | For each fault, how often it began and whether it took effect; how many `rounds` began, and had a write. Without this key, `glomer explain` cannot warn about a fault without effect. |
 //! | `findings` | The fields of [`Observations`]. `unhandled` has the errors that no client saw. `stderr` has the uncaught `panics` in the logs, and the `stray_lines` of standard output. |

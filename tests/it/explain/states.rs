@@ -12,6 +12,7 @@ mod permits {
 
     #[derive(Debug, Default)]
     pub(super) struct State {
+        mark: char,
         given: BTreeMap<u64, String>,
         pool: Pool,
     }
@@ -32,6 +33,7 @@ mod permits {
             state.pool.users.push(0);
             return Err(Error::temporarily_unavailable("busy"));
         }
+        state.mark = '"';
         state.pool.taken += 1;
         state.given.insert(state.pool.taken, "a, b".to_owned());
         Ok(state.pool.taken)
@@ -47,7 +49,9 @@ fn a_stuck_node_shows_each_field_and_the_log_of_its_first_refusal() {
         .find(|line| line.contains("State of n0"))
         .expect(&text);
     assert!(
-        state.contains(r#"State { given: {1: "a, b", … 31 more}, pool: Pool { users: [0, … "#),
+        state.contains(
+            r#"State { mark: '"', given: {1: "a, b", … 31 more}, pool: Pool { users: [0, … "#
+        ),
         "{text}"
     );
     assert!(state.ends_with(" more], taken: 32 } }"), "{text}");

@@ -207,7 +207,7 @@ fn the_turns_and_the_diagram_of_a_long_run_follow_the_named_order() {
 #[test]
 fn a_field_that_no_message_has_is_named() {
     let says_so =
-        |field| in_one_line(&failure(run(field, 7, json!([])))).contains("No message has");
+        |field| in_one_line(&failure(run(field, 7, json!([])))).contains("found no message");
     assert_eq!(["order_id", "id"].map(says_so), [true, false]);
 }
 

@@ -98,7 +98,7 @@ fn with_evidence(mut reason: Reason, evidence: &Evidence<'_>, stall: &Stall) -> 
         ),
 
         Evidence::Topics(topics, messages) if messages.is_empty() => format!(
-            "No message has {}. Give `about` a field and a value as the messages have them.",
+            "Glomer found no message on the network with {}. Check the field and the value of `about`.",
             fields(topics)
         ),
         Evidence::Topics(topics, _) => {
@@ -107,8 +107,9 @@ fn with_evidence(mut reason: Reason, evidence: &Evidence<'_>, stall: &Stall) -> 
         }
         Evidence::Logged(log) => {
             let heading = format!(
-                "In the turn at {}, in which it got that request, {} logged:",
+                "In the turn at {}, in which it got operation {}, {} logged:",
                 seconds(log.time),
+                log.operation,
                 log.node
             );
             return with_quoted_lines(reason, &heading, &log.lines);

@@ -15,29 +15,24 @@ use crate::log_files::timed_lines;
 
 /// Returns `None` if the failure is not about a failed request, or that turn logged nothing.
 pub(super) fn logged(trial: &Trial, why: &Explanation) -> io::Result<Option<TurnLog>> {
-    let Some((node, time)) = failing_turn(trial, why) else {
+    let nodes = &trial.run.schedule.nodes;
+    let Some(mut turn) = failing_turn(trial, why) else {
         return Ok(None);
     };
-    let Some(index) = trial
-        .run
-        .schedule
-        .nodes
-        .iter()
-        .position(|name| *name == node)
-    else {
+    let Some(node) = nodes.iter().position(|name| *name == turn.node) else {
         return Ok(None);
     };
-    let (log, times) = trial.logs.read(&trial.run, index)?;
-    let lines = timed_lines(&log, &times).filter(|(logged, _)| *logged == Some(time));
-    let lines = without_middle_lines(
-        lines
-            .map(|(_, line)| without_middle(String::from_utf8_lossy(line).trim()))
-            .collect(),
-    );
-    Ok((!lines.is_empty()).then_some(TurnLog { node, time, lines }))
+
+    let (log, times) = trial.logs.read(&trial.run, node)?;
+    let lines = timed_lines(&log, &times)
+        .filter(|(time, _)| *time == Some(turn.time))
+        .map(|(_, line)| without_middle(String::from_utf8_lossy(line).trim()));
+    turn.lines = without_middle_lines(lines.collect());
+    Ok((!turn.lines.is_empty()).then_some(turn))
 }
 
-fn failing_turn(trial: &Trial, why: &Explanation) -> Option<(String, i64)> {
+/// Returns that turn without its lines.
+fn failing_turn(trial: &Trial, why: &Explanation) -> Option<TurnLog> {
     let (reasons, decisive) = trial.ordered_reasons();
     let finding = reasons.get(decisive)?;
     let symptom = finding.first_symptom();
@@ -57,5 +52,10 @@ fn failing_turn(trial: &Trial, why: &Explanation) -> Option<(String, i64)> {
     let index = Index::of_trial(trial, symptom);
     let traffic = index.traffic();
     let request = &traffic.messages[telling_request(operation, symptom, traffic)?];
-    Some((request.sent.dest.to_string(), request.arrivals().next()?))
+    Some(TurnLog {
+        node: request.sent.dest.to_string(),
+        time: request.arrivals().next()?,
+        operation: first,
+        lines: Vec::new(),
+    })
 }
