@@ -73,6 +73,12 @@ fn text(bytes: &[u8]) -> Result<String, String> {
     ))
 }
 
+/// Splits text at the line ends of any system. A concatenated file may have a byte-order mark in any line.
+pub(crate) fn lines(text: &str) -> impl Iterator<Item = &str> {
+    let lines = text.lines().flat_map(|line| line.split('\r'));
+    lines.map(|line| line.trim_prefix('\u{feff}'))
+}
+
 /// Returns the file that contains the history: `path` itself, or a file in the folder `path`. In a
 /// store of several runs, returns the history of the last run.
 ///

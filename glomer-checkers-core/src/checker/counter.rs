@@ -251,7 +251,7 @@ pub fn counter_at_any_time<Op, Output>(
         ));
     }
     let Some((read, sum, min, max)) = wrong.first() else {
-        return order::with_order(verdict, history, what);
+        return order::with_order(verdict, history, &reads, what);
     };
     if (min..=max).contains(&sum) {
         let reason = between_sums(history, &adds, read);

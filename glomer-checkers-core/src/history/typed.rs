@@ -328,7 +328,7 @@ impl<Op: NotedOp, Output: NotedOutput> Operation<Op, Output> {
             outcome,
             error: completion.and_then(|op| op.error.clone()),
             partial,
-            is_final: invocation.is_final,
+            is_final: invocation.is_final || completion.is_some_and(|op| op.is_final),
             sent_to: completion.and_then(sent_to).map(Into::into),
         }))
     }

@@ -122,7 +122,7 @@ impl<'a> Collector<'a> {
     fn error(&self, position: usize, problem: &str, remedy: &str) -> HistoryError {
         let location = self.origins.location(position);
         let line = match location {
-            Location::Line(number) => self.text.lines().nth(number as usize - 1),
+            Location::Line(number) => crate::input::lines(self.text).nth(number as usize - 1),
             Location::Entry(_) => None,
         };
         let quote = line.map(|line| format!(": {}", shortened(line.trim(), 160)));

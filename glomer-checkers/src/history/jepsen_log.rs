@@ -6,6 +6,7 @@ use glomer_checkers_core::history::HistoryError;
 use super::collect::{Collected, Collector};
 use super::entry::OpType;
 use super::origins::Location;
+use crate::input;
 
 /// The separators between the parts of an operation: tabs, or spaces in copied terminal output.
 const BLANK: [char; 2] = ['\t', ' '];
@@ -18,7 +19,7 @@ pub(super) fn is_operation(line: &str) -> bool {
 /// Reads the operations in a log.
 pub(super) fn read(text: &str) -> Result<Collected, HistoryError> {
     let mut entries = Collector::new(text);
-    for (line, number) in text.lines().zip(1..) {
+    for (line, number) in input::lines(text).zip(1..) {
         if let Some(op) = operation(line) {
             entries.push(Location::Line(number), op)?;
         }

@@ -269,7 +269,10 @@ fn history_of(source: &Source<'_>, file: Option<&Path>) -> Result<History, Histo
 }
 
 fn is_jepsens_log(source: &Source<'_>, text: &str) -> bool {
-    !source.is_json() && text.lines().take(LOG_HEAD).any(jepsen_log::is_operation)
+    !source.is_json()
+        && input::lines(text)
+            .take(LOG_HEAD)
+            .any(jepsen_log::is_operation)
 }
 
 /// Reads the operations in a log of Jepsen.

@@ -143,7 +143,7 @@ fn each_requirement_fails_a_wrong_node_and_passes_an_unusual_one() {
 }
 
 #[test]
-fn a_history_alone_keeps_its_verdict_if_results_differ_from_requests() {
+fn a_history_alone_is_unknown_if_results_differ_from_requests() {
     let sandbox = Sandbox::new(GLOMER);
     let (_, text) = glomer(
         &sandbox,
@@ -159,7 +159,7 @@ fn a_history_alone_keeps_its_verdict_if_results_differ_from_requests() {
     let check = "check -w txn-rw-register --consistency-models read-committed log.edn";
     let (code, text) = sandbox.glomer(check);
     assert!(
-        code == Some(0) && text.contains("differ from the requests"),
+        code == Some(2) && text.contains("differ from the requests"),
         "{text}"
     );
 }

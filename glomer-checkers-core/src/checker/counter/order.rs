@@ -1,14 +1,18 @@
 //! Checks that the reads of a counter agree with each other: one order of the additions explains them all.
 
 use super::CounterOp;
+use super::sums::Read;
 use crate::checker::{Effect, Model, linearizable};
 use crate::history::typed::{Operation, TypedHistory};
-use crate::verdict::{Validity, Verdict};
+use crate::verdict::{Reason, Validity, Verdict};
+
+const ADVICE: &str = "No single read is known to be impossible. Use fewer clients or timeouts, or add only 1. If the counter may lag, mark its last reads with `:final? true`.";
 
 /// Adds the check of the order to the valid verdict on the single reads.
 pub(super) fn with_order<Op, Output>(
     verdict: Verdict,
     history: &TypedHistory<Op, Output>,
+    reads: &[Read],
     what: impl Fn(&Operation<Op, Output>) -> Option<CounterOp>,
 ) -> Verdict {
     let operations = history
@@ -20,11 +24,37 @@ pub(super) fn with_order<Op, Output>(
         .any(|operation| matches!(operation.op, CounterOp::Add(..0)));
 
     let ordered = linearizable(&history, &Counter { only_grows });
-    match ordered.reasons().first().cloned() {
-        None => verdict,
-        Some(reason) if ordered.validity() == Validity::False => verdict.refuted(reason),
-        Some(reason) => verdict.undecided().because(reason),
+    let Some(reason) = ordered.reasons().first().cloned() else {
+        return verdict;
+    };
+    if ordered.validity() == Validity::False {
+        return verdict.refuted(reason);
     }
+    match decrease(reads).filter(|_| only_grows) {
+        Some(decrease) => verdict.refuted(decrease),
+        None => verdict.undecided().because(reason.because(ADVICE, [])),
+    }
+}
+
+/// Finds a read that returned less than one before it, which needs no search. The reads are sorted by their ends.
+fn decrease(reads: &[Read]) -> Option<Reason> {
+    let mut greatest: Vec<&Read> = Vec::new();
+    for read in reads {
+        let earlier = &greatest[..greatest.partition_point(|other| other.end < read.start)];
+        if let Some(earlier) = earlier.last().filter(|earlier| earlier.sum > read.sum) {
+            let reason = Reason::new(format!(
+                "the counter went back from {} to {}",
+                earlier.sum, read.sum
+            ));
+            let text =
+                "The second read began after the first had ended, and no addition is negative.";
+            return Some(reason.because(text, [earlier.start.index, read.start.index]));
+        }
+        if greatest.last().is_none_or(|last| last.sum < read.sum) {
+            greatest.push(read);
+        }
+    }
+    None
 }
 
 struct Counter {

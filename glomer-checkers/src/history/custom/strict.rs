@@ -35,7 +35,7 @@ pub(in crate::history) struct Strict {
 impl Strict {
     pub(in crate::history) fn read(text: &str) -> Result<(Collected, Log), HistoryError> {
         let mut strict = Strict::default();
-        let lines = text.lines().zip((1..).map(Location::Line));
+        let lines = crate::input::lines(text).zip((1..).map(Location::Line));
         for (line, location) in lines.filter(|(line, _)| !line.trim().is_empty()) {
             strict
                 .push(line, location)

@@ -80,6 +80,47 @@ fn a_counter_goes_back_only_if_it_may_lag() {
 }
 
 #[test]
+fn the_end_of_a_read_may_mark_it_as_final() {
+    let log = history("ok add 1; ok read 0; final read 1");
+    expect(
+        &log.replacen(":final? true", ":final? false", 1),
+        "",
+        VALID,
+        "",
+    );
+    expect(
+        &log.replace(":final? true", ":final? false"),
+        "",
+        INVALID,
+        "",
+    );
+}
+
+#[test]
+fn a_counter_that_goes_back_is_invalid_even_if_the_search_gives_up() {
+    // Each of the many sets of additions with this sum is an order to try.
+    let adds: Vec<_> = (1..=40).map(|delta| format!("info add {delta}")).collect();
+    let log = history(&format!(
+        "{}; ok read 400; ok read 401; ok read 399",
+        adds.join("; ")
+    ));
+    expect(&log, "", INVALID, "the counter went back from 401 to 399");
+}
+
+#[test]
+fn a_text_log_loses_no_line_to_its_line_ends_or_to_a_byte_order_mark() {
+    let log = "0 :invoke :write 1\n0 :ok :write 1\n0 :invoke :write 2\n0 :ok :write 2\n\
+               1 :invoke :read nil\n1 :ok :read 1\n";
+    for log in [
+        log.replace('\n', "\r"),
+        log.replace("nil\n", "nil\r"),
+        log.replace("nil\n", "nil\n\u{feff}"),
+    ] {
+        expect(&log, "", INVALID, "explains read 1");
+    }
+}
+
+#[test]
 fn a_lost_subtraction_is_named_if_nothing_else_explains_the_sum() {
     let lost = history("ok add 40; ok add -7; ok add 100; final read 140");
     expect(&lost, "", INVALID, "Checking as pn-counter");
