@@ -181,6 +181,8 @@ fn a_low_limit_of_shrinking_does_not_cost_the_stale_read() {
     // The run is so long that its experiments wait for shrinking, which the limit ends after one run.
     let test = Test::new(GCounter)
         .nodes(3)
+        .concurrency(12)
+        .latency(Latency::constant(ms(1)))
         .rate(1_000.0)
         .time_limit(secs(10))
         .recovery_time(secs(10));
