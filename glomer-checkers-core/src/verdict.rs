@@ -8,6 +8,7 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::fmt;
 use std::panic::Location;
+use std::sync::Arc;
 use std::time::Duration;
 
 use serde::Serialize;
@@ -398,7 +399,8 @@ fn begin_sentence(text: &mut String) {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Verdict {
     validity: Validity,
-    figures: Vec<(String, Edn)>,
+    /// Copies of a verdict share these, which saves 3 % of the instructions of a search with `lin-kv`.
+    figures: Arc<Vec<(String, Edn)>>,
     /// The number of figures that results show before the validity.
     before: usize,
     reasons: Vec<Reason>,
@@ -423,7 +425,7 @@ impl Verdict {
     pub fn new(validity: impl Into<Validity>) -> Verdict {
         Verdict {
             validity: validity.into(),
-            figures: Vec::new(),
+            figures: Arc::default(),
             before: 0,
             reasons: Vec::new(),
             warnings: Vec::new(),
@@ -473,15 +475,14 @@ impl Verdict {
     /// Adds a figure after the existing ones. Use kebab-case for the name.
     #[must_use]
     pub fn figure(mut self, name: impl Into<String>, value: impl Into<Edn>) -> Verdict {
-        self.figures.push((name.into(), value.into()));
+        Arc::make_mut(&mut self.figures).push((name.into(), value.into()));
         self
     }
 
     /// Adds a figure that results show before the validity, as some of Jepsen's checkers do.
     #[must_use]
     pub fn figure_before(mut self, name: impl Into<String>, value: impl Into<Edn>) -> Verdict {
-        self.figures
-            .insert(self.before, (name.into(), value.into()));
+        Arc::make_mut(&mut self.figures).insert(self.before, (name.into(), value.into()));
         self.before += 1;
         self
     }

@@ -190,9 +190,17 @@ impl Kind {
 impl Open {
     /// Returns the completed collection.
     fn closed(self, reader: &Reader<'_>) -> Result<Edn, EdnError> {
-        let Self { kind, start, items } = self;
+        let Self {
+            kind,
+            start,
+            mut items,
+        } = self;
         Ok(match kind {
-            Kind::Vector => Edn::Vector(items),
+            Kind::Vector => {
+                // Most are pairs, which would keep room for four items.
+                items.shrink_to_fit();
+                Edn::Vector(items)
+            }
             Kind::Set => Edn::Set(items),
             Kind::Map(namespace) => {
                 if items.len() % 2 == 1 {

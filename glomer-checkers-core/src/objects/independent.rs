@@ -49,10 +49,12 @@ pub fn split(history: &History) -> Option<History> {
             if let Some((_, value)) = pair(op).filter(|(op_key, _)| *op_key == key) {
                 split.value = value.clone();
             }
+            // A push alone would allocate room for four keys, which doubles the size of the entry.
+            split.extra.reserve_exact(1);
             split.extra.push((KEY.to_owned(), key.clone()));
             ops.push(split);
         }
     }
-    ops.sort_by_key(|op| op.index);
+    ops.sort_unstable_by_key(|op| op.index);
     Some(History(ops))
 }

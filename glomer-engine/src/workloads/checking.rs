@@ -91,7 +91,7 @@ impl<W: Workload> Checking<W> {
         }
         let mut operations = std::mem::take(&mut self.ended);
         operations.extend(unfinished);
-        operations.sort_by_key(|operation| operation.invoked);
+        operations.sort_by_cached_key(|operation| operation.invoked);
         self.judged = Some(operations.len());
         let main = *self.main.get_or_insert(operations.len());
         let history = TypedHistory::of(operations).with_cast(self.cast.clone());

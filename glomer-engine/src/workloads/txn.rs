@@ -45,6 +45,7 @@ pub(super) enum MicroOp {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Generator {
     pool: Vec<u64>,
+    next_key: u64,
     written: BTreeMap<u64, u64>,
     max_length: u64,
     max_writes: u64,
@@ -52,8 +53,10 @@ pub(super) struct Generator {
 
 impl Generator {
     pub(super) fn new(setting: &Setting, max_length: usize) -> Generator {
+        let keys = setting.key_count.unwrap_or(10) as u64;
         Generator {
-            pool: (0..setting.key_count.unwrap_or(10) as u64).collect(),
+            pool: (0..keys).collect(),
+            next_key: keys,
             written: BTreeMap::new(),
             max_length: max_length as u64,
             max_writes: setting.max_writes_per_key,
@@ -80,7 +83,8 @@ impl Generator {
                 return MicroOp::Write { key, value };
             }
             self.written.remove(&key);
-            self.pool[index] = self.pool.iter().max().map_or(0, |key| key + 1);
+            self.pool[index] = self.next_key;
+            self.next_key += 1;
         }
     }
 
@@ -400,6 +404,7 @@ mod tests {
     fn generator(max_length: usize) -> Generator {
         Generator {
             pool: (0..10).collect(),
+            next_key: 10,
             written: BTreeMap::new(),
             max_length: max_length as u64,
             max_writes: 16,

@@ -7,7 +7,7 @@
 //! The probes read one key after the other, so a lagging node may apply a transaction between two reads. A pair therefore
 //! counts only if each value has outlasted a sighting of the other.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::ops::RangeInclusive;
 
 use glomer_checkers_core::edn::Edn;
@@ -38,6 +38,11 @@ struct FinalValue<'a> {
 }
 
 impl FinalValue<'_> {
+    /// Returns whether each of the two values has outlasted a sighting of the other.
+    fn coexists_with(&self, other: &FinalValue<'_>) -> bool {
+        self.outlasts(other) && other.outlasts(self)
+    }
+
     /// Returns whether a node still returned this value once it had returned the other one.
     fn outlasts(&self, other: &FinalValue<'_>) -> bool {
         let mut reads = self.reads.iter();
@@ -60,9 +65,15 @@ pub(super) fn finding(run: &Run, plan: &Plan) -> Option<Finding> {
     let is_visible_only_if_committed = any_forbids(models, "G1a");
     let cast = plan.setting.cast();
     let finals = final_values(run, plan, &cast);
+    let write = |operation: usize, key: &Edn| FinalWrite {
+        operation,
+        key: key.clone(),
+        value: finals[key].value.clone(),
+    };
 
-    // By the key that an earlier transaction won, and another key that it wrote and lost.
-    let mut winners: HashMap<(Edn, Edn), FinalWrite> = HashMap::new();
+    // For each key, the transaction so far that wrote its final value, and those that wrote only other values.
+    let mut winners: HashMap<Edn, usize> = HashMap::new();
+    let mut losers: HashMap<Edn, Vec<usize>> = HashMap::new();
     for (begun, ended) in run.history.pairs() {
         let is_committed = match ended.map(|op| op.kind) {
             Some(OpType::Ok) => true,
@@ -72,29 +83,40 @@ pub(super) fn finding(run: &Run, plan: &Plan) -> Option<Finding> {
         if !is_committed {
             continue;
         }
-        // A transaction may write a key twice, and under read-uncommitted either value may stay.
-        let accesses = plan.workload.accesses(begun, ended).into_iter();
-        let (won, mut lost): (Vec<_>, Vec<_>) = accesses
-            .filter(|access| access.written.is_some() && finals.contains_key(&access.key))
-            .partition(|access| access.written.as_ref() == Some(&finals[&access.key].value));
-        lost.retain(|access| won.iter().all(|other| other.key != access.key));
 
-        for won in &won {
-            for lost in &lost {
-                let [own, other] = [&finals[&won.key], &finals[&lost.key]];
-                if !own.outlasts(other) || !other.outlasts(own) {
-                    continue;
-                }
-                let write = FinalWrite {
-                    operation: begun.index,
-                    key: won.key.clone(),
-                    value: own.value.clone(),
-                };
-                if let Some(earlier) = winners.remove(&(lost.key.clone(), won.key.clone())) {
-                    return Some(Finding::DirtyWrites(Box::new([earlier, write])));
-                }
-                winners.insert((won.key.clone(), lost.key.clone()), write);
+        let mut won = BTreeSet::new();
+        let mut lost = BTreeSet::new();
+        for access in plan.workload.accesses(begun, ended) {
+            match access.written.zip(finals.get(&access.key)) {
+                Some((value, last)) if value == last.value => won.insert(access.key),
+                Some(_) => lost.insert(access.key),
+                None => continue,
+            };
+        }
+        // A transaction may write a key twice, and under read-uncommitted either value may stay.
+        lost.retain(|key| !won.contains(key));
+
+        let mut lost_to: HashMap<usize, Vec<&Edn>> = HashMap::new();
+        for key in &lost {
+            if let Some(winner) = winners.get(key) {
+                lost_to.entry(*winner).or_default().push(key);
             }
+        }
+        for key in &won {
+            for earlier in losers.get(key).into_iter().flatten() {
+                let mut others = lost_to.get(earlier).into_iter().flatten();
+                if let Some(other) =
+                    others.find(|other| finals[key].coexists_with(&finals[**other]))
+                {
+                    let writes = [write(*earlier, other), write(begun.index, key)];
+                    return Some(Finding::DirtyWrites(Box::new(writes)));
+                }
+            }
+        }
+
+        winners.extend(won.into_iter().map(|key| (key, begun.index)));
+        for key in lost {
+            losers.entry(key).or_default().push(begun.index);
         }
     }
     None
@@ -108,10 +130,10 @@ fn final_values<'a>(run: &'a Run, plan: &Plan, cast: &'a Cast) -> HashMap<Edn, F
             continue;
         };
         // A transaction reads its own writes before anyone else can.
-        let mut written = Vec::new();
+        let mut written = BTreeSet::new();
         for access in plan.workload.accesses(begun, ended) {
             match access.read {
-                None => written.push(access.key),
+                None => drop(written.insert(access.key)),
                 Some(_) if written.contains(&access.key) => {}
                 Some(read) => {
                     let value = read.into_iter().next().unwrap_or_default();

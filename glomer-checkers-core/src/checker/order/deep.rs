@@ -14,6 +14,8 @@
 //! - If only appends can follow, the state must be the beginning of what the next read returns:
 //!   [`Steps::leads_to`].
 
+use std::iter;
+
 use rustc_hash::FxHashSet;
 
 use super::Effect;
@@ -377,16 +379,13 @@ impl Deep<'_> {
 
     /// Returns the configuration, with the calls that were invoked before a position.
     fn ending(&self, until: usize) -> Ending {
-        let open = self.calls.iter().zip(&self.is_taken).enumerate();
-        let open = open.filter(|(_, (call, is_taken))| !**is_taken && call.invoked < until);
-        let is_effective = |call: &Call| {
-            call.returned.is_some() || self.space.effect(call.action) != Effect::Reads
-        };
-        let pending = open.filter(|(_, (call, _))| is_effective(call));
+        let head = self.calls.len();
+        let open = iter::successors(Some(head), |call| Some(self.next[*call] as usize)).skip(1);
+        let pending = open.take_while(|call| *call != head && self.calls[*call].invoked < until);
         Ending {
             state: self.state,
             last: self.last.map(|call| call as usize),
-            pending: pending.map(|(index, _)| index).collect(),
+            pending: pending.collect(),
         }
     }
 }

@@ -183,6 +183,8 @@ pub(crate) fn search_each<'h, M: Model>(
             }
             if let Found::TooMany { call } = found {
                 open.push((index, calls, call, steps));
+            } else {
+                space.end_search();
             }
             Searched {
                 found,

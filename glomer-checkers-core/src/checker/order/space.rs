@@ -52,6 +52,13 @@ impl<'a, M: Model> Space<'a, M> {
         })
     }
 
+    /// Frees what only a search needs. The states stay.
+    pub(super) fn end_search(&mut self) {
+        self.state_ids = FxHashMap::default();
+        self.action_ids = FxHashMap::default();
+        self.steps = FxHashMap::default();
+    }
+
     pub(super) fn state(&self, id: StateId) -> &M::State {
         &self.states[id as usize]
     }

@@ -4,7 +4,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::operation::{Function, KeyedOp, KeyedOutput};
 use crate::edn::Edn;
-use crate::history::typed::{Outcome, TypedHistory};
+use crate::history::typed::{Operation, Outcome, TypedHistory};
 
 /// Returns whether registers may have values that no client wrote: sums, and joined strings.
 pub(super) fn computes(history: &TypedHistory<KeyedOp, KeyedOutput>) -> bool {
@@ -38,23 +38,30 @@ pub(super) fn with_texts_as_written(
         same.map(|same| (*same).clone())
             .or(number.filter(|number| has_sums && number != read))
     };
-    let mut first = None;
+    let conversion = |operation: &Operation<KeyedOp, KeyedOutput>| {
+        let read = &operation.output()?.value;
+        let is_unwritten = matches!(operation.op.f, Function::Read | Function::Get)
+            && !read.is_nil()
+            && may_convert(read)
+            && !written.contains(read);
+        if is_unwritten {
+            Some((read.clone(), as_written(read)?))
+        } else {
+            None
+        }
+    };
+    let (read, wrote) = history.iter().find_map(conversion)?;
+
     let operations = history.iter().map(|operation| {
-        let mut operation = operation.clone();
-        if let Outcome::Ok(output) = &mut operation.outcome
-            && matches!(operation.op.f, Function::Read | Function::Get)
-            && !output.value.is_nil()
-            && may_convert(&output.value)
-            && !written.contains(&output.value)
-            && let Some(same) = as_written(&output.value)
+        let mut converted = operation.clone();
+        if let Outcome::Ok(output) = &mut converted.outcome
+            && let Some((_, same)) = conversion(operation)
         {
-            first.get_or_insert_with(|| (output.value.clone(), same.clone()));
             output.value = same;
         }
-        operation
+        converted
     });
     let converted = history.same_cast(operations.collect());
-    let (read, wrote) = first?;
     let warning = format!("reads returned {read} for {wrote}, so these count as the same value");
     Some((converted, warning))
 }
