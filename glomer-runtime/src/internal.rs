@@ -8,6 +8,7 @@ pub use crate::hooks::{
 pub use crate::line_limit::room_for_fields;
 pub use crate::log::line::LogLine;
 pub use crate::message::error_fields::with_fields_of_body;
+pub use crate::message::read::UsualLine;
 pub use crate::rng::RandomStream;
 pub use crate::sim::changes::{LONGEST, up_to_a_year};
 pub use crate::sim::check::chosen_seed;

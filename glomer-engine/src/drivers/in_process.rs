@@ -114,6 +114,7 @@ pub fn run_observed(
         aims_faults: plan.schedule.is_none() && plan.faults.iter().any(|fault| fault.is_aimed()),
     };
     let mut engine = Engine::new(plan);
+    engine.trust_lines();
     engine.change_messages(changes);
     engine.wait_after_recovery();
     let turns = drive(&mut engine, turn_latency, &mut nodes);

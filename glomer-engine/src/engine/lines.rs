@@ -15,6 +15,11 @@ use crate::workloads::text::excerpt;
 const MAX_AFTER_STRAY: usize = 40;
 
 impl Engine {
+    /// Notes that the runtime writes all lines, in this process.
+    pub(crate) fn trust_lines(&mut self) {
+        self.trusts_lines = true;
+    }
+
     /// Handles a line that a node wrote, without its line break.
     pub fn line(&mut self, now: Duration, node: usize, line: &[u8]) {
         // In virtual time, nodes still have their turns in the moment at which a run ends as planned.
@@ -25,7 +30,11 @@ impl Engine {
         if self.crashes.withhold(node, line) {
             return;
         }
-        let mut parsed = wire::parse(line);
+        let mut parsed = if self.trusts_lines {
+            wire::parse_of_runtime(line)
+        } else {
+            wire::parse(line)
+        };
         let repaired;
         if parsed.is_err() || wire::may_have_half_pairs(line) {
             repaired = self.repaired(node, line);

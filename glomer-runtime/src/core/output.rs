@@ -12,6 +12,7 @@
 //! Steps only append to the buffers, so undoing a step that panicked is a truncation.
 
 use std::ops::Range;
+use std::{iter, mem};
 
 use super::contents::Write;
 
@@ -118,29 +119,27 @@ pub struct Outgoing<'a> {
 impl Output {
     /// Returns the actions, in order.
     pub fn actions(&self) -> impl Iterator<Item = Action<'_>> {
-        let starts = [(0, 0)].into_iter();
-        let starts = starts.chain(self.steps.iter().map(|step| (step.messages, step.end)));
-        let ends = self
-            .steps
-            .iter()
-            .map(|step| (step.messages, Some(step.end)));
-        let ends = ends.chain([(self.messages.len(), None)]);
-        starts
-            .zip(ends)
-            .flat_map(|((sent, written), (messages, writes))| {
-                let batch = Batch {
+        let mut steps = self.steps.iter().peekable();
+        let mut sent = 0;
+        let mut written = 0;
+        iter::from_fn(move || {
+            let end = steps
+                .peek()
+                .map_or(self.messages.len(), |step| step.messages);
+            if sent < end {
+                return Some(Action::Send(Batch {
                     output: self,
-                    start: sent,
-                    end: messages,
-                };
-                let writes = writes.map(|end| Writes {
-                    output: self,
-                    start: written,
+                    start: mem::replace(&mut sent, end),
                     end,
-                });
-                let send = (sent < messages).then_some(Action::Send(batch));
-                send.into_iter().chain(writes.map(Action::Write))
-            })
+                }));
+            }
+            let end = steps.next()?.end;
+            Some(Action::Write(Writes {
+                output: self,
+                start: mem::replace(&mut written, end),
+                end,
+            }))
+        })
     }
 
     /// Returns the messages of all actions, for tests. A driver uses [`actions`](Self::actions),
@@ -246,7 +245,7 @@ impl Output {
         let end = self.messages.last().copied().unwrap_or_default();
         self.lines.truncate(end.line);
         self.labels.truncate(end.kind);
-        if std::mem::take(&mut self.step_writes) {
+        if mem::take(&mut self.step_writes) {
             self.steps.pop();
             self.writes
                 .truncate(self.steps.last().map_or(0, |step| step.end));
@@ -273,7 +272,7 @@ impl Output {
             kept: self.data.len(),
         });
         let end = self.writes.len();
-        let is_new = !std::mem::replace(&mut self.step_writes, true);
+        let is_new = !mem::replace(&mut self.step_writes, true);
         match self.steps.last_mut() {
             Some(last) if !is_new => last.end = end,
             _ => self.steps.push(StepWrites {

@@ -2,7 +2,7 @@
 
 use super::network::{Network, Role};
 use super::passage::{Address, Fate};
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 use std::ops::AddAssign;
 
 /// A number of messages, and their length.
@@ -101,7 +101,7 @@ pub(super) struct Counters {
     clients: Tally,
     servers: Tally,
     services: Tally,
-    by_type: HashMap<Box<str>, Tally>,
+    by_type: BTreeMap<String, Tally>,
     /// Indexed by address.
     sent_by: Vec<Tally>,
     received_by: Vec<Tally>,
@@ -141,14 +141,11 @@ impl Counters {
                 .map(|(address, tally)| (network.name(address).to_owned(), *tally))
                 .collect()
         };
-        let by_type = self.by_type.iter();
         Traffic {
             clients: self.clients,
             servers: self.servers,
             services: self.services,
-            by_type: by_type
-                .map(|(kind, tally)| (kind.to_string(), *tally))
-                .collect(),
+            by_type: self.by_type.clone(),
             sent_by: named(&self.sent_by),
             received_by: named(&self.received_by),
             delivered: self.delivered,

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use glomer_checkers_core::internal::shortened;
+use glomer_runtime::internal::UsualLine;
 use serde::de::{IgnoredAny, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 use serde_json::value::RawValue;
@@ -89,28 +90,27 @@ fn wrong_type(field: &str, expected: &str, value: &RawValue) -> LineError {
 /// `body`, where `body` is a map. It may also have an integer `id`, but no other field.
 pub fn parse(line: &[u8]) -> Result<WrittenMessage<'_>, LineError> {
     let line = std::str::from_utf8(line).map_err(|error| LineError::NotJson(error.to_string()))?;
-    usual(line).map_or_else(|| any(line), Ok)
+    match usual(line) {
+        Some(message) if serde_json::from_str::<IgnoredAny>(message.body).is_ok() => Ok(message),
+        _ => any(line),
+    }
 }
 
-/// Reads a message in the form that most libraries write, with a single pass over its body.
+/// Reads a line of the runtime, which writes only JSON. Not checking the body saves 5 % of the instructions of a search
+/// with Raft.
+pub(crate) fn parse_of_runtime(line: &[u8]) -> Result<WrittenMessage<'_>, LineError> {
+    let message = std::str::from_utf8(line).ok().and_then(usual);
+    message.map_or_else(|| parse(line), Ok)
+}
+
+/// Splits a message in the usual form, without checking its body.
 fn usual(line: &str) -> Option<WrittenMessage<'_>> {
-    let (src, rest) = plain_name(line.strip_prefix(r#"{"src":""#)?)?;
-    let (dest, rest) = plain_name(rest.strip_prefix(r#"","dest":""#)?)?;
-    let body = rest.strip_circumfix(r#"","body":"#, '}')?;
-    let is_map = body.starts_with('{') && body.ends_with('}');
-    (is_map && serde_json::from_str::<IgnoredAny>(body).is_ok()).then_some(WrittenMessage {
+    let UsualLine { src, dest, body } = UsualLine::split(line)?;
+    Some(WrittenMessage {
         src: Cow::Borrowed(src),
         dest: Cow::Borrowed(dest),
         body,
     })
-}
-
-/// Splits `text` before the first byte that ends a JSON string or needs a closer look.
-fn plain_name(text: &str) -> Option<(&str, &str)> {
-    let end = text
-        .bytes()
-        .position(|byte| matches!(byte, b'"' | b'\\' | ..b' '))?;
-    Some(text.split_at(end))
 }
 
 /// Reads a message in any form, or finds out what is wrong with it.
@@ -309,7 +309,7 @@ fn is_integer(number: &str) -> bool {
 pub fn write(out: &mut Vec<u8>, id: u64, src: &str, dest: &str, body: &str) {
     out.reserve(body.len() + 64);
     out.extend_from_slice(b"{\"id\":");
-    out.extend_from_slice(id.to_string().as_bytes());
+    serde_json::to_writer(&mut *out, &id).expect("a number is JSON");
     for (key, name) in [(",\"src\":\"", src), ("\",\"dest\":\"", dest)] {
         out.extend_from_slice(key.as_bytes());
         out.extend_from_slice(name.as_bytes());
@@ -341,7 +341,7 @@ mod tests {
 
     #[test]
     fn the_usual_form_is_read_like_any_other() {
-        let line = r#"{"src":"n1","dest":"lin-kv","body":{"a":["}",1e3],"b":{}}}"#;
+        let line = r#"{"id":10,"src":"n1","dest":"lin-kv","body":{"a":["}",1e3],"b":{}}}"#;
         assert!(usual(line).is_some());
         let parts = [
             "",
@@ -353,6 +353,7 @@ mod tests {
             "{",
             "}",
             "é",
+            "0",
             r#"},"id":{"#,
         ];
         for index in 0..line.len() {
