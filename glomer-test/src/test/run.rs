@@ -198,6 +198,7 @@ impl Test {
                     .drawing(&case.nemesis.clone().unwrap_or_default());
                 Search {
                     repeats_first: seeds.len() > 1,
+                    shows_passed_runs: false,
                     ..Search::new(lab, Threads::New(cores()), summary)
                 }
             }
