@@ -37,7 +37,10 @@ impl Engine {
         self.inboxes
             .use_virtual_time(!self.plan.seed, draws_by_time, turn_latency);
         self.crashes.use_virtual_time(&self.plan);
-        self.watch.use_virtual_time(self.nodes.len());
+        let hop = self.plan.latency.mean() + turn_latency;
+        let delays_idle_loops = self.plan.experiment.delays_idle_loops && !hop.is_zero();
+        self.watch
+            .use_virtual_time(self.nodes.len(), delays_idle_loops.then_some(hop));
         self.is_virtual = true;
     }
 

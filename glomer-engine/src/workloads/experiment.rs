@@ -22,6 +22,8 @@ pub struct Experiment {
     pub follow: Option<Follow>,
     /// The time since the start of the nodes from which the run takes no [shortcuts](crate::engine::shortcuts).
     pub full_speed_since: Option<Duration>,
+    /// Whether the run also delays [loops](crate::engine::loops) that block no client.
+    pub delays_idle_loops: bool,
     /// The run ends early after this many turns, message events and polls.
     pub max_work: Option<u64>,
 }

@@ -48,7 +48,11 @@ pub(crate) fn warnings(trial: &Trial) -> Vec<String> {
         Validity::True => trial.suspected_shortcuts(),
         _ => None,
     };
+    let has_delay = run.epilogue.shortcuts.delayed_idle_loops;
+    let delay =
+        "Glomer delayed the message loop to save time. At full speed, the nodes send more messages";
     wasteful
+        .chain(has_delay.then(|| delay.to_owned()))
         .chain(ended)
         .chain(caveats)
         .chain(shortcuts.map(sentences::shortcut_advice))

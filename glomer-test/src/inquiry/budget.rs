@@ -65,7 +65,7 @@ impl<T> Tried<T> {
 /// What remains of the limits. Each step is [allowed](Budget::allow) some work, and may begin runs until it has done
 /// that. So it exceeds its allowance by at most one run.
 pub(super) struct Budget<'a> {
-    lab: &'a Lab<'a>,
+    pub(super) lab: &'a Lab<'a>,
     /// Gets the headway before each run of shrinking, on any thread.
     pub(super) show: &'a (dyn Fn(Headway) + Sync),
     limits: Limits,

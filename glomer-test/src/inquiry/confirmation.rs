@@ -136,7 +136,8 @@ fn repeat(lab: &Lab<'_>, first: &Trial) -> io::Result<Outcome> {
 /// But only the same run shows whether what a custom checker rejects is a violation of safety.
 fn gets_short_repetition(first: &Trial) -> bool {
     let may_be_unsafe = first.plan.workload.is_custom() && first.has_reason(Kind::BrokenPromise);
-    first.run.epilogue.shortcuts.loop_outlasts_run && !may_be_unsafe
+    let shortcuts = first.run.epilogue.shortcuts;
+    shortcuts.delayed_loop && shortcuts.loop_outlasts_run && !may_be_unsafe
 }
 
 fn max_work(first: &Trial) -> u64 {

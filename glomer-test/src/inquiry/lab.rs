@@ -8,12 +8,12 @@ use std::time::Duration;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::CrashedCheck;
 
-use super::limits::Limits;
+use super::limits::{Limits, USUAL_LIMIT};
 use super::nodes::{Nodes, Purpose};
 use crate::case::Case;
 use crate::checks::finding::Finding;
 use crate::judge::recording::Recording;
-use crate::judge::{Ending, Trial};
+use crate::judge::{Diagnosis, Ending, Trial};
 
 /// Runs and judges cases.
 #[allow(missing_debug_implementations, reason = "nodes hold closures")]
@@ -55,13 +55,30 @@ impl<'a> Lab<'a> {
         }
     }
 
-    /// Runs the plan of a case, and judges the run.
+    /// Runs the plan of a case, and judges the run. If the delay of idle loops may have decided the verdict, runs the plan
+    /// again without it.
     ///
     /// # Errors
     /// If the run cannot take place.
     pub fn run(&self, case: Case, plan: Plan, purpose: Purpose<'_>) -> io::Result<Trial> {
         let recording = self.nodes.run(&case, plan, purpose)?;
-        Ok(self.judge(case, recording))
+        let mut trial = self.judge(case, recording);
+
+        let shortcuts = trial.run.epilogue.shortcuts;
+        let has_delayed = shortcuts.delayed_idle_loops;
+        let keeps_delay = has_delayed
+            && shortcuts.loop_outlasts_run
+            && shortcuts.is_empty()
+            && trial.ending() == Ending::Valid
+            && trial.judgement.caveats.is_empty()
+            && (self.missed_targets)(&trial).is_empty();
+
+        // Repetitions and variants of the run begin with its plan.
+        trial.plan.experiment.delays_idle_loops = keeps_delay;
+        if has_delayed && !keeps_delay && !self.is_interrupted() {
+            return self.run(trial.case, trial.plan, purpose);
+        }
+        Ok(trial)
     }
 
     pub(super) fn judge(&self, case: Case, recording: Recording) -> Trial {
@@ -102,6 +119,19 @@ impl<'a> Lab<'a> {
     pub(crate) fn limits(&self, trial: &Trial) -> Option<Limits> {
         let hosting = self.nodes.hosting(trial);
         Some(Limits::within(self.shrink_limit?, hosting, self.threads))
+    }
+
+    /// Returns whether further runs can show something about a run, in reasonable time. If nodes only lack progress
+    /// beside an endless loop, the run's warning names that loop, so only a replay is worth a long wait.
+    pub(super) fn can_run_again(&self, trial: &Trial) -> bool {
+        let has_costly_loop = trial.run.epilogue.shortcuts.loop_outlasts_run
+            && matches!(
+                trial.diagnosis(),
+                Some(Diagnosis::Stuck | Diagnosis::Unserved)
+            )
+            && self.work(trial)
+                > Limits::within(USUAL_LIMIT, self.nodes.hosting(trial), 1).experiments;
+        trial.can_run_again() && (!has_costly_loop || trial.case.schedule.is_some())
     }
 
     pub(crate) fn work(&self, trial: &Trial) -> u64 {

@@ -20,8 +20,12 @@ pub(crate) const SLOW: Duration = Duration::from_secs(10);
 pub fn check(lab: &Lab<'_>, mut inquiry: Inquiry, wants_states: bool) -> Inquiry {
     let trial = &inquiry.trial;
     let is_in_process = lab.nodes.hosting(trial) == Hosting::InProcess;
+    if trial.can_run_again() && !lab.can_run_again(trial) && lab.shrink_limit.is_some() {
+        let note = "the message loop makes each run slow, so this one is not shrunk; `glomer shrink` does that";
+        inquiry.notes.push(note.to_owned());
+    }
     // A process that hangs would hang as long again. Nodes in this process have no logs without a repetition.
-    let is_in_vain = !trial.can_run_again() || inquiry.unrepeatable.is_some();
+    let is_in_vain = !lab.can_run_again(trial) || inquiry.unrepeatable.is_some();
     if is_in_vain && !is_in_process || lab.is_interrupted() {
         return inquiry;
     }
@@ -49,7 +53,8 @@ pub fn check(lab: &Lab<'_>, mut inquiry: Inquiry, wants_states: bool) -> Inquiry
         }
     };
 
-    if needs_states && second.took >= SLOW && trial.can_run_again() && lab.shrink_limit.is_some() {
+    if needs_states && second.took >= SLOW && lab.can_run_again(trial) && lab.shrink_limit.is_some()
+    {
         explain_slowness(lab, &mut inquiry, second.took);
     }
     if let Some(why) = nondeterminism(lab, &inquiry.trial, &second) {

@@ -2,4 +2,5 @@
 
 mod contract;
 mod extra_runs;
+mod loops;
 mod slow;

@@ -11,14 +11,18 @@ use serde::{Deserialize, Serialize};
 pub struct Shortcuts {
     /// Whether the engine delayed the messages of a [loop](crate::engine::loops).
     pub delayed_loop: bool,
-    /// Whether a message loop continued at the end of such a run.
+    /// Whether a message loop continued at the end of the run.
     pub loop_outlasts_run: bool,
+    /// Whether the engine delayed loops that blocked no client. Such a run counts only if it is valid, so no
+    /// explanation needs this fact, and it is not stored.
+    #[serde(skip)]
+    pub delayed_idle_loops: bool,
     /// Whether the tracer paused a thread that polls.
     pub paused_poller: bool,
 }
 
 impl Shortcuts {
-    /// Returns whether the run has taken none.
+    /// Returns whether the run has taken none that may explain its result.
     pub fn is_empty(&self) -> bool {
         !self.delayed_loop && !self.paused_poller
     }

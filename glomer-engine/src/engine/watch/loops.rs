@@ -11,6 +11,9 @@
 //! one. So past `MAX_MESSAGES`, such nodes handle their chains later, as over a slow link, and the run continues to
 //! its usual verdict. That is a [shortcut](crate::engine::shortcuts): a delay may keep a long loop from ending in time.
 //!
+//! *Idle* loops block no client, as when nodes forward each value around a cycle for ever. If the run asks for it, they
+//! get the same delay once they outnumber the links. A token ring, or an endless exchange of heartbeats, never does.
+//!
 //! Heartbeats look like a chain if each arrives just when the timer of its receiver is due. So before the engine
 //! calls a chain a loop, it delivers its messages an instant later. A timer does not wait for them.
 
@@ -54,7 +57,7 @@ const MIN_ALLOWANCE: u64 = 100;
 const SUSPICIOUS: u64 = REPEATS / 4;
 const INSTANT: Duration = Duration::from_micros(1);
 /// The further delay of each later message.
-const DELAY: Duration = Duration::from_millis(200);
+pub(super) const DELAY: Duration = Duration::from_millis(200);
 /// Maximum number of entries in each table of a node. Messages that never repeat must not fill the memory.
 const MAX_ENTRIES: usize = 4_096;
 
@@ -128,6 +131,10 @@ pub(super) struct Loops {
     has_suspect: bool,
     has_found_loop: bool,
     has_delayed: bool,
+    /// The number of idle loops that run at full speed. `None` for all of them.
+    max_idle: Option<usize>,
+    /// Whether all looping messages are delayed for that reason. A later timeout also sets `has_delayed`.
+    delays_idle: bool,
 }
 
 /// What a node has sent deep within chains.
@@ -154,8 +161,9 @@ struct Request {
 }
 
 impl Loops {
-    pub(super) fn use_virtual_time(&mut self) {
+    pub(super) fn use_virtual_time(&mut self, max_idle: Option<usize>) {
         self.is_virtual = true;
+        self.max_idle = max_idle;
     }
 
     pub(super) fn note_timeout(&mut self, node: usize, function: &str) {
@@ -163,6 +171,8 @@ impl Loops {
         if !self.is_virtual {
             return;
         }
+        self.max_idle = None;
+        self.has_delayed |= self.delays_idle;
         let sender = self.senders.entry(node).or_default();
         if sender.blocked.is_empty() {
             *sender = Sender::default();
@@ -285,6 +295,9 @@ impl Loops {
             sender.read += 1;
             self.has_suspect |= sender.read >= SUSPICIOUS && !sender.blocked.is_empty();
         }
+        if is_looping && !self.delays_idle {
+            self.delays_idle = self.has_too_many_idle(&self.senders[&node]);
+        }
         if !is_looping || self.senders[&node].blocked.is_empty() {
             return false;
         }
@@ -295,8 +308,22 @@ impl Loops {
             return false;
         }
         let sender = &self.senders[&node];
-        self.has_found_loop = sender.has_repeated() || is_too_long && sender.takes_part();
+        self.has_found_loop = sender.has_repeated(REPEATS) || is_too_long && sender.takes_part();
         self.has_found_loop
+    }
+
+    /// Looks at all messages in flight, but only once in `REPEATS` messages of a node.
+    fn has_too_many_idle(&self, sender: &Sender) -> bool {
+        let looping = self.depths.values().filter(|depth| **depth > DEPTH);
+        sender.sent.is_multiple_of(REPEATS)
+            && self.max_idle.is_some_and(|max| looping.count() > max)
+            && self.senders.values().map(|all| all.sent).sum::<u64>() >= MAX_MESSAGES
+            && sender.has_repeated(DEPTH.into())
+    }
+
+    /// Returns whether a message in flight is delayed as part of an idle loop.
+    pub(super) fn is_delayed_idle(&self, id: u64) -> bool {
+        self.delays_idle && self.is_looping(id)
     }
 
     /// Returns whether a message in flight is looping.
@@ -312,8 +339,8 @@ impl Loops {
 
     pub(super) fn add_shortcuts(&self, shortcuts: &mut Shortcuts) {
         shortcuts.delayed_loop = self.has_delayed;
-        shortcuts.loop_outlasts_run =
-            self.has_delayed && self.depths.values().any(|depth| *depth > DEPTH);
+        shortcuts.delayed_idle_loops = self.delays_idle;
+        shortcuts.loop_outlasts_run = self.depths.values().any(|depth| *depth > DEPTH);
     }
 
     fn sent_while_blocked(&self) -> u64 {
@@ -327,9 +354,9 @@ impl Loops {
     }
 
     pub(super) fn delay(&self, id: u64, node: usize, may_meet_timer: bool) -> Option<Duration> {
-        (self.has_delayed || self.has_suspect).then(|| {
+        (self.has_delayed || self.has_suspect || self.delays_idle).then(|| {
             let depth = self.depths.get(&id).copied().unwrap_or_default();
-            if depth > DEPTH && self.has_delayed && self.is_delayed(node) {
+            if depth > DEPTH && (self.delays_idle || self.has_delayed && self.is_delayed(node)) {
                 DELAY
             } else if depth >= READ_DEPTH && may_meet_timer {
                 INSTANT
@@ -346,7 +373,7 @@ impl Loops {
     pub(super) fn at(&self, node: usize, name: &str) -> Option<Loop> {
         let sender = self.senders.get(&node)?;
         let is_delayed = self.is_delayed(node);
-        if sender.blocked.is_empty() || !is_delayed && !sender.has_repeated() {
+        if sender.blocked.is_empty() || !is_delayed && !sender.has_repeated(REPEATS) {
             return None;
         }
 
@@ -372,8 +399,8 @@ impl Sender {
         !self.blocked.is_empty() && self.sent >= u64::from(DEPTH)
     }
 
-    fn has_repeated(&self) -> bool {
-        self.types.counts().any(|count| count.equal >= REPEATS)
+    fn has_repeated(&self, times: u64) -> bool {
+        self.types.counts().any(|count| count.equal >= times)
     }
 
     /// Counts a message, unless it is malformed.

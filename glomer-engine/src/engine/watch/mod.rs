@@ -25,7 +25,7 @@ use std::time::Duration;
 
 use glomer_runtime::sim::{Address, Network, Passage, Role};
 
-use self::loops::{Loop, Loops};
+use self::loops::{DELAY, Loop, Loops};
 use self::storm::{Excess, MessageCount};
 use self::traffic::{Frequent, LOOP_ADVICE, Sent, Traffic};
 use crate::engine::record::problem::{Limit, ProblemKind};
@@ -92,11 +92,15 @@ pub(crate) struct Watch {
     traffic: Traffic,
     /// `None` in real time.
     count: Option<MessageCount>,
+    /// The number of messages that an idle loop would send at full speed, for each delayed one.
+    skipped: u64,
 }
 
 impl Watch {
-    pub(crate) fn use_virtual_time(&mut self, nodes: usize) {
-        self.loops.use_virtual_time();
+    /// With `idle_hop`, the time that a message takes on a busy link, the watch also delays idle loops.
+    pub(crate) fn use_virtual_time(&mut self, nodes: usize, idle_hop: Option<Duration>) {
+        self.loops.use_virtual_time(idle_hop.map(|_| nodes * nodes));
+        self.skipped = idle_hop.map_or(0, |hop| DELAY.div_duration_f64(hop) as u64);
         self.count = Some(MessageCount::new(nodes));
     }
 
@@ -141,7 +145,10 @@ impl Watch {
         match (network.role(dest), &mut self.count) {
             (Role::Client, _) => return,
             (Role::Server, Some(count)) => {
-                count.add_delivery(now, passage.sent, passage.message.len())
+                count.add_delivery(now, passage.sent, passage.message.len());
+                if self.loops.is_delayed_idle(id) {
+                    count.add_skipped(self.skipped, passage.message.len());
+                }
             }
             _ => {}
         }

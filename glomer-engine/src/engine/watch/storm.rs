@@ -76,6 +76,12 @@ impl MessageCount {
         }
     }
 
+    /// Counts messages of this size that a delay has saved, so that the delay hides no storm.
+    pub(super) fn add_skipped(&mut self, messages: u64, bytes: usize) {
+        self.sent += messages;
+        self.bytes += messages * bytes as u64;
+    }
+
     /// Counts a message of a node. Returns the limit that it exceeds, if any.
     pub(super) fn add(&mut self, now: Duration, body: &str) -> Option<Excess> {
         self.advance(now);

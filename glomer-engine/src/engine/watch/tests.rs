@@ -23,7 +23,7 @@ impl Rig {
         network.add("lin-kv", Role::Service);
         network.add("c0", Role::Client);
         let mut watch = Watch::default();
-        watch.use_virtual_time(2);
+        watch.use_virtual_time(2, None);
         Rig {
             watch,
             network,

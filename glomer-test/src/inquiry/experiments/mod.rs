@@ -69,7 +69,7 @@ pub(super) fn run(inquiry: &mut Inquiry, is_minimal: bool, budget: &mut Budget<'
     let why = inquiry.explanation();
     let logged = or_default(logged(trial, &why), &mut error);
     // If runs differ, a second one says nothing about the first.
-    if !trial.can_run_again() || inquiry.unrepeatable.is_some() {
+    if !budget.lab.can_run_again(trial) || inquiry.unrepeatable.is_some() {
         inquiry.experiments.logged = logged;
         return;
     }

@@ -36,7 +36,7 @@ impl<'a> Replays<'a> {
         let failure = whole.failure()?;
         let schedule = whole.schedule()?;
         let never_began = parts(&schedule) == 0 && run.problem.is_some() && run.violation.is_none();
-        let can_repeat = whole.can_run_again() && !inquiry.is_too_slow;
+        let can_repeat = lab.can_run_again(whole) && !inquiry.is_too_slow;
         if whole.ending() < Ending::Invalid || !can_repeat || never_began {
             return None;
         }

@@ -231,6 +231,7 @@ impl Series<'_> {
         };
         Ok(Job {
             logs: Logs::temporary()?,
+            delays_idle_loops: true,
             kept_options: self.args.options.kept.clone(),
             progress: self.progress.for_part_of_challenge(),
             clock: Arc::clone(self.clock),
