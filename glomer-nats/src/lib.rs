@@ -80,6 +80,10 @@
 //! ends within about 3 s after NATS connects them again, or 5 s if their `--nodes` differ. Writes that only its
 //! node has seen are then lost to the cluster.
 //!
+//! These announcements limit the size of a cluster. Each one lists all nodes, and reaches all carriers. So ten times
+//! the carriers get a hundred times the announcements, and each is up to ten times as long. Plan for at most about 100
+//! nodes, which is also the limit of `up`.
+//!
 //! Of two lists of nodes, the one that more running carriers have remains. Otherwise, the carrier that started
 //! first remains, by the clocks of the two machines.
 //!

@@ -41,7 +41,10 @@ fn nodes_run_the_same_way_in_process_and_as_processes() {
         progress: None,
         log_stderr: false,
     };
-    let there = virtual_processes::run(plan, ms(2), &launch, logs.path(), control).unwrap();
+    let (clock, states) = Default::default();
+    let there =
+        virtual_processes::run_any(&clock, plan, ms(2), &launch, logs.path(), control, states)
+            .unwrap();
     assert_eq!(there.problem, None);
     assert!(here.hits.killed > 0 && here.hits.skewed > 0 && here.hits.dropped > 0);
     assert_eq!(here.hits, there.hits);

@@ -48,10 +48,12 @@ impl DetectedClock {
 }
 
 /// Runs a plan with processes in virtual time, whether or not they speak the clock protocol. The
-/// first run finds out. With `states`, the nodes show their states.
+/// first run finds out. Their standard error goes to files in `logs`, one for each node. Before a node handles a
+/// message, it waits for a random time of up to `turn_latency`. With `states`, the nodes show their states.
 ///
 /// # Errors
-/// See [`run`](super::run).
+/// If the plan does not [fit](crate::drivers::fits) processes in virtual time, or a log cannot be written or read. A
+/// failure of a node is a [`Problem`] of the run instead.
 pub fn run_any(
     clock: &DetectedClock,
     plan: Plan,
@@ -145,7 +147,7 @@ fn refusal(end: &ProblemKind, first_turn: &FirstTurnFailure) -> Option<FirstTurn
 /// Runs a plan like [`run_any`], under `glomer-clock` even if the programs speak the clock protocol.
 ///
 /// # Errors
-/// See [`run`](super::run).
+/// See [`run_any`].
 pub fn run_traced(
     clock: &DetectedClock,
     plan: Plan,

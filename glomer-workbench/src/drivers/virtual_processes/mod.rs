@@ -72,37 +72,6 @@ impl fmt::Debug for RunControl<'_> {
     }
 }
 
-/// Runs a plan with processes in virtual time. Their standard error goes to files in `logs`, one
-/// for each node. Before a node handles a message, it waits for a random time of up to
-/// `turn_latency`.
-///
-/// # Errors
-/// If the plan does not [fit](super::fits) processes in virtual time, or a log cannot be written or
-/// read. A failure of a node is a [`Problem`](glomer_engine::internal::engine::problem::Problem) of the run instead.
-pub fn run(
-    plan: Plan,
-    turn_latency: Duration,
-    launch: &Launch,
-    logs: &Path,
-    control: RunControl<'_>,
-) -> io::Result<Run> {
-    if let Some(fault) = plan.fault_for_tracer() {
-        return Err(io::Error::other(format!(
-            "the fault `{fault}` needs the tracer; use `run_traced`"
-        )));
-    }
-    let support = ClockSupport::ClockProtocol;
-    run_as(
-        support,
-        plan,
-        turn_latency,
-        launch,
-        logs,
-        control,
-        StateUse::default(),
-    )
-}
-
 fn run_as(
     support: ClockSupport,
     plan: Plan,

@@ -292,7 +292,8 @@ fn flooded(history: HistoryLimits, journal: JournalLimits, logs: &Path) -> Run {
         progress: None,
         log_stderr: false,
     };
-    virtual_processes::run(plan, ms(2), &launch, logs, control).unwrap()
+    let (clock, states) = Default::default();
+    virtual_processes::run_any(&clock, plan, ms(2), &launch, logs, control, states).unwrap()
 }
 
 #[test]
