@@ -49,8 +49,8 @@ pub(crate) fn warnings(trial: &Trial) -> Vec<String> {
         _ => None,
     };
     let has_delay = run.epilogue.shortcuts.delayed_idle_loops;
-    let delay =
-        "Glomer delayed the message loop to save time. At full speed, the nodes send more messages";
+    let delay = "Glomer delayed the message loop to save time. So the count of messages is too low, and a bug that needs \
+                 more of them stays hidden; `glomer test` runs the loop at full speed";
     wasteful
         .chain(has_delay.then(|| delay.to_owned()))
         .chain(ended)

@@ -21,7 +21,8 @@ pub fn check(lab: &Lab<'_>, mut inquiry: Inquiry, wants_states: bool) -> Inquiry
     let trial = &inquiry.trial;
     let is_in_process = lab.nodes.hosting(trial) == Hosting::InProcess;
     if trial.can_run_again() && !lab.can_run_again(trial) && lab.shrink_limit.is_some() {
-        let note = "the message loop makes each run slow, so this one is not shrunk; `glomer shrink` does that";
+        let note =
+            "Not shrunk: the message loop makes each run slow. `glomer shrink` shrinks it anyway.";
         inquiry.notes.push(note.to_owned());
     }
     // A process that hangs would hang as long again. Nodes in this process have no logs without a repetition.

@@ -239,7 +239,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     job.progress.clear();
     let smallest = smallest?;
     print(smallest.unwrap_or(
-        "Not shrunk: the search was interrupted, or the failure does not depend on the schedule.".into(),
+        "Not shrunk: the search was interrupted, a node hangs or loops, or the failure does not depend on the schedule.".into(),
     ))?;
     Ok(report.ending().exit_code())
 }

@@ -169,7 +169,7 @@ mod slow {
             let text = tests.refused().unwrap().to_string();
             assert_eq!(tests.smallest().is_some(), shrinks, "{text}");
             assert_eq!(
-                text.contains("`glomer shrink` does that"),
+                text.contains("`glomer shrink` shrinks it"),
                 !shrinks,
                 "{text}"
             );
