@@ -10,7 +10,7 @@ use std::sync::{Mutex, PoisonError};
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
 
-const RELEASE: &str = "844cf0d6";
+const RELEASE: &str = "8d64ad0e";
 
 const EXAMPLES: [&str; 5] = [
     "examples/latest",
