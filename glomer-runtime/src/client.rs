@@ -20,7 +20,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use crate::message::decode::decode_reply;
+use crate::message::decode::{check_reply_type, decode_reply};
 use crate::message::read::{RawBody, UsualLine};
 use crate::message::write::{self, Src};
 use crate::message::{Error, Message};
@@ -77,12 +77,15 @@ fn wrong<M: Message>(error: &serde_json::Error) -> Error {
 /// Returns the reply to an `M` from the body of a reply message.
 ///
 /// # Errors
-/// A malformed reply is a `crash`, because the receiver acted on the request.
+/// A malformed reply is a `crash`, because the receiver acted on the request. So is one whose type does not
+/// [mean success](Message::REPLY_TYPES).
 pub fn reply<M>(body: &str) -> Result<M::Reply, Error>
 where
     M: Message<Reply: DeserializeOwned>,
 {
     let body =
         RawBody::new(body).map_err(|error| Error::crash(format!("malformed reply: {error}")))?;
+    let kind = body.kind.as_deref().unwrap_or("untyped");
+    check_reply_type(M::TYPE, M::REPLY_TYPES, kind)?;
     decode_reply::<M>(&body)
 }

@@ -85,7 +85,8 @@ impl Client {
 
     /// Sends a typed request and returns the reply.
     ///
-    /// A malformed reply ends the operation with an unknown outcome, and a warning shows the reply.
+    /// A malformed reply ends the operation with an unknown outcome, and a warning shows the reply. So does one
+    /// whose type does not [mean success](Message::REPLY_TYPES).
     ///
     /// Dropping the future ignores the reply. Once polled, the request may still take effect.
     ///

@@ -197,8 +197,7 @@ impl Context {
     /// effect. Let the receiver answer a duplicate as it answered the original.
     ///
     /// A malformed reply is error 13. So is a reply whose type is not `<type>_ok`, `error` or one of
-    /// [`Message::REPLY_TYPES`], with one exception: if that list is empty and the body decodes as a
-    /// reply with contents (unlike `()`), the node accepts it and logs a warning.
+    /// [`Message::REPLY_TYPES`].
     ///
     /// Dropping the future makes the runtime ignore the reply. The request is already sent, so it may
     /// still take effect.

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use crate::core::Core;
 use crate::hooks::TraceEvent;
-use crate::message::decode::decode_reply;
+use crate::message::decode::{check_reply_type, decode_reply};
 use crate::message::read::KeptReply;
 use crate::message::{Error, Message, ReadReply};
 
@@ -82,29 +82,8 @@ impl<M> Rpc<M> {
 impl<M: Message<Reply: ReadReply>> Rpc<M> {
     /// Reads a reply that is not an `error`, by the rules of [`Message::REPLY_TYPES`].
     fn decode(&self, reply: &KeptReply) -> Result<M::Reply, Error> {
-        let kind = &*self.kind;
-        let found = &*reply.kind;
-        if found.strip_suffix("_ok") == Some(kind) || self.reply_types.contains(&found) {
-            return decode_reply::<M>(&reply.body());
-        }
-        let expected = match self.reply_types {
-            [] => format!("{kind}_ok"),
-            listed => listed.join("`, `"),
-        };
-        let mut text =
-            format!("reply to `{kind}`: its type is `{found}`, expected `{expected}` or `error`");
-        if self.reply_types.is_empty() {
-            text.push_str("; if this type means success, list it in `Message::REPLY_TYPES`");
-            // Without contents, only the type can distinguish a success from a refusal.
-            if size_of::<M::Reply>() > 0
-                && let Ok(contents) = decode_reply::<M>(&reply.body())
-            {
-                let warning = format_args!("accepted a {text}");
-                self.core.log.warn_once(kind, warning);
-                return Ok(contents);
-            }
-        }
-        Err(Error::crash(text))
+        check_reply_type(&self.kind, self.reply_types, &reply.kind)?;
+        decode_reply::<M>(&reply.body())
     }
 }
 

@@ -20,6 +20,23 @@ pub(crate) fn decode<M: Message + DeserializeOwned>(body: &RawBody<'_>) -> Resul
         .map_err(|fault| Error::malformed_request(format!("`{}`: {fault}", M::TYPE)))
 }
 
+/// Checks that a reply of the type `found` means success, by the rules of [`Message::REPLY_TYPES`].
+pub(crate) fn check_reply_type(request: &str, listed: &[&str], found: &str) -> Result<(), Error> {
+    if found.strip_suffix("_ok") == Some(request) || listed.contains(&found) {
+        return Ok(());
+    }
+    let (expected, advice) = match listed {
+        [] => (
+            format!("{request}_ok"),
+            "; if this type means success, list it in `Message::REPLY_TYPES`",
+        ),
+        _ => (listed.join("`, `"), ""),
+    };
+    Err(Error::crash(format!(
+        "reply to `{request}`: its type is `{found}`, expected `{expected}` or `error`{advice}"
+    )))
+}
+
 /// Reads the reply to an `M` from its body.
 ///
 /// A malformed reply is a `crash`, since the receiver acted on the request.

@@ -53,9 +53,6 @@ pub trait Message {
     /// | `error` | the error |
     /// | any other | error 13, because the reply may be a refusal |
     ///
-    /// Without a list, an RPC also accepts another type if it can read a [`Reply`](Self::Reply) with
-    /// contents, unlike `()`. The node then logs a warning. The messages of handlers have a list.
-    ///
     /// ```
     /// # use glomer_runtime::prelude::*;
     /// #[derive(serde::Serialize)]

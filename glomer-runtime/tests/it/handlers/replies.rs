@@ -212,20 +212,38 @@ fn a_message_accepts_the_reply_types_that_it_lists_and_no_others() {
 }
 
 #[test]
-fn without_a_list_another_reply_type_needs_contents_and_gets_one_warning() {
+fn without_a_list_only_the_usual_reply_type_means_success() {
     let node = &mut start::<State>();
     let text = "reply to `vote`: its type is `vote_res`, expected `vote_ok` or `error`; if this \
                 type means success, list it in `Message::REPLY_TYPES`";
     for with in ["contents", "nothing"] {
-        let reply = canvassed(node, with, json!({"type": "vote_res", "why": "full"}));
-        assert_eq!((&reply["code"], &reply["text"]), (&json!(13), &json!(text)));
+        let mut reply = |kind| canvassed(node, with, json!({"type": kind, "granted": true}));
+        let refused = reply("vote_res");
+        assert_eq!(
+            (&refused["code"], &refused["text"]),
+            (&json!(13), &json!(text))
+        );
+        assert_eq!(reply("vote_ok")["granted"], true);
     }
-    assert_eq!(log(node), "");
-    for granted in [true, false] {
-        let reply = json!({"type": "vote_res", "granted": granted});
-        assert_eq!(canvassed(node, "contents", reply)["granted"], granted);
-    }
-    assert_eq!(log(node), format!("accepted a {text}\n"));
+}
+
+#[test]
+fn a_client_takes_no_other_reply_type_for_a_success() {
+    use glomer_runtime::client::reply;
+
+    let body = |kind| json!({"type": kind, "granted": true}).to_string();
+    assert!(
+        reply::<Foreign<Ballot, false>>(&body("vote_ok"))
+            .unwrap()
+            .granted
+    );
+    assert!(
+        reply::<Foreign<Ballot, true>>(&body("yes"))
+            .unwrap()
+            .granted
+    );
+    let error = reply::<Foreign<Ballot, false>>(&body("yes")).unwrap_err();
+    assert_eq!(error.code(), Error::CRASH);
 }
 
 #[test]
