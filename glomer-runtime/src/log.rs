@@ -9,18 +9,24 @@ use std::str::FromStr;
 
 pub use self::unhandled::UnhandledError;
 
+/// The number of errors that a full log still keeps. An error decides the verdict of a test, so other
+/// records never displace one.
+pub(crate) const MAX_EXTRA_ERRORS: usize = 10_000;
+
 /// A log level. Each level includes those before it.
+///
+/// No level hides what a test needs for its verdict: errors, caught panics, an [`UnhandledError`], and the
+/// warning about a task that keeps waking itself.
 ///
 /// A node that starts with [`run`](crate::run) reads it from the environment variable `GLOMER_LOG`:
 /// `off`, `error`, `warn`, `info` or `debug`. Default: `warn`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Level {
-    /// Nothing.
+    /// Only those records. This level also hides the lines of [`Context::log`](crate::Context::log).
     Off,
     /// A handler panicked, or the runtime could not write a reply.
     Error,
-    /// The node received something unexpected: a line that is not a message. Or a handler caught a
-    /// panic, or the node had an [`UnhandledError`]. Only `Off` hides these two.
+    /// The node received something unexpected, such as a line that is not a message.
     #[default]
     Warn,
     /// The node started or ended.

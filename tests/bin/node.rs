@@ -43,6 +43,7 @@ fn main() -> ExitCode {
         "solution" => solution::main(),
         "turns" => turns::main(),
         "unsteady" => unsteady::main(),
+        "verbose" => verbose::main(),
         "witness" => {
             witness::main();
             ExitCode::SUCCESS

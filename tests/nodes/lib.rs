@@ -25,6 +25,7 @@ pub mod solution;
 pub mod spin_lock;
 pub mod turns;
 pub mod unsteady;
+pub mod verbose;
 pub mod witness;
 pub mod wrapper;
 

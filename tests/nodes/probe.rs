@@ -24,6 +24,11 @@ fn print(_: &State, text: String) {
     println!("{text}");
 }
 
+#[handler("log")]
+fn log(_: &State, cx: &Context, text: String) {
+    cx.log(text);
+}
+
 #[handler("panic")]
 fn panic(_: &State) {
     panic!("as asked");

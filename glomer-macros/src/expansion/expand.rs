@@ -184,11 +184,9 @@ pub(crate) fn every_fields(every: &Every) -> TokenStream {
     }
 }
 
-/// Generates the fields with the start and the end of a function.
 fn location(callee: &Callee) -> TokenStream {
-    let [start, end] = [callee.position, callee.end]
-        .map(|span| quote_spanned!(span=> __private::Location::here()));
-    quote!(location: #start, end: #end,)
+    let here = quote_spanned!(callee.position=> __private::Location::here());
+    quote!(location: #here,)
 }
 
 fn period(every: &Every) -> TokenStream {

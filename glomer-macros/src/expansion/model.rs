@@ -56,8 +56,6 @@ pub(crate) struct Callee {
     pub(crate) is_method: bool,
     /// The position of its attribute.
     pub(crate) position: Span,
-    /// The position of its closing brace.
-    pub(crate) end: Span,
     /// The name of its parameter for the state, unless that is `self` or a pattern.
     pub(crate) state_name: Option<Ident>,
     /// Its `#[cfg]`s, which every generated item needs as well.

@@ -67,7 +67,6 @@ pub(crate) fn read(
             is_async: reader.is_async,
             is_method: owner.is_some(),
             position: function.position,
-            end: function.end,
             state_name: reader.state_name,
             state: match owner {
                 Some(_) => Some(syn::parse_quote!(Self)),

@@ -99,8 +99,6 @@ pub(crate) struct Function {
     pub(crate) body: Group,
     /// The position of the attribute of this crate.
     pub(crate) position: Span,
-    /// The position of the closing brace.
-    pub(crate) end: Span,
 }
 
 impl Function {
@@ -130,7 +128,6 @@ impl Parse for Function {
             attrs,
             vis,
             sig,
-            end: body.span_close(),
             body,
             position: Span::call_site(),
         })

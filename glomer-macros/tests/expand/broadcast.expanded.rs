@@ -26,7 +26,6 @@ const _: () = {
         from: __private::Senders::Any,
         name: "broadcast",
         location: __private::Location::here(),
-        end: __private::Location::here(),
         show: __private::as_text!(State),
         run: |call| {
             call

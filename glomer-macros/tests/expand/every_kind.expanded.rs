@@ -37,7 +37,6 @@ const _: () = {
         from: __private::Senders::Any,
         name: "read",
         location: __private::Location::here(),
-        end: __private::Location::here(),
         show: __private::as_text!(State),
         run: |call| {
             call
@@ -84,7 +83,6 @@ const _: () = {
         from: __private::Senders::Any,
         name: "search",
         location: __private::Location::here(),
-        end: __private::Location::here(),
         show: __private::as_text!(State),
         run: |call| {
             call
@@ -147,7 +145,6 @@ const _: () = {
         from: __private::Senders::Any,
         name: "topology",
         location: __private::Location::here(),
-        end: __private::Location::here(),
         show: __private::as_text!(State),
         run: |call| {
             call
@@ -194,7 +191,6 @@ const _: () = {
     const EVERY: &__private::Every<State> = &__private::Every {
         name: "gossip",
         location: __private::Location::here(),
-        end: __private::Location::here(),
         period: __private::Period::Fixed(__private::Duration::from_micros(1500)),
         show: __private::as_text!(State),
         run: |call| call.wait(|state, cx| async move { gossip(&state, &cx).await }),
@@ -217,7 +213,6 @@ const _: () = {
     const EVERY: &__private::Every<State> = &__private::Every {
         name: "tidy",
         location: __private::Location::here(),
-        end: __private::Location::here(),
         period: __private::Period::Fixed(__private::Duration::from_secs(2)),
         show: __private::as_text!(State),
         run: |call| call.sync(|state, _| tidy(state)),
@@ -253,7 +248,6 @@ const _: () = {
         from: __private::Senders::Any,
         name: "go",
         location: __private::Location::here(),
-        end: __private::Location::here(),
         show: __private::as_text!(State),
         run: |call| {
             call

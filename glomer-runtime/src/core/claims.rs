@@ -37,15 +37,15 @@ pub(crate) struct Access {
 
 /// Two scopes use one name, or a write lacks the prefix of its part. The text names both scopes.
 pub(crate) enum Clash {
-    /// The name belongs to another scope, or a copy of a sealed part writes it.
+    /// A write would replace the data of another scope, or its part would not find it again.
     Certain(String),
-    /// One only reads it, or the call of the owner may be that of a method of its part.
+    /// One of the two only reads the name.
     Possible(String),
 }
 
 struct Claim {
     by: Access,
-    /// Whether the claim outlasts a removal of the key: `init` used the name, or it got a warning.
+    /// Whether the claim outlasts a removal of the key, because `init` used the name.
     is_lasting: bool,
     is_reported: bool,
 }
@@ -145,7 +145,7 @@ impl Claims {
         scopes: &Scopes,
         (kind, name): (NameKind, &str),
         write: Access,
-    ) -> Option<Clash> {
+    ) -> Option<String> {
         let Access { scope, call, .. } = write;
         if !write.is_write || !scopes.has_prefixes() || self.is_used(kind, name) {
             return None;
@@ -161,10 +161,10 @@ impl Claims {
         let copied = write.copy_of.map(|part| scopes.0[part].type_name);
         let (part, prefixed) = users.find(|(part, _)| match copied {
             Some(type_name) => scopes.0[*part].type_name == type_name,
-            None => scopes.may_act_as(*part, scope, call),
+            None => !scopes.0[*part].is_sealed,
         })?;
 
-        let text = format!(
+        let mut text = format!(
             "the write at {}:{} uses the {kind} `{name}`, which no `init` reads, but {} uses \
              `{prefixed}`; if the write is code of a part, call it on the field of the part, and \
              begin it with `let cx = cx.of(self);`; otherwise, read the {kind} in the `init` of {}",
@@ -173,13 +173,13 @@ impl Claims {
             scopes.describe(part),
             scopes.describe(scope),
         );
-        if scopes.0[part].is_sealed {
-            return Some(Clash::Certain(text));
+        if copied.is_none() {
+            text += &format!(
+                ", or declare with `#[handlers(sealed)]` that all code of `{}` uses its own context",
+                scopes.0[part].type_name
+            );
         }
-        Some(Clash::Possible(format!(
-            "{text}; {}",
-            scopes.advise_seal(part)
-        )))
+        Some(text)
     }
 
     /// Notes an access. Returns each certain clash, and the first possible one of a name.
@@ -195,25 +195,14 @@ impl Claims {
 
         let old = claim.by;
         let is_shared = old.scope != new.scope && (old.is_write || new.is_write);
-        // A part comes after its owner.
-        let (outer, inner) = if old.scope < new.scope {
-            (old, new.scope)
-        } else {
-            (new, old.scope)
-        };
-        let borrower = scopes
-            .may_act_as(inner, outer.scope, outer.call)
-            .then_some(inner);
-
-        let explain = || explain(scopes, (kind, name), [old, new], borrower);
-        let takes_name = |access: Access| access.is_write || scopes.0[access.scope].is_sealed;
-        if is_shared && new.is_write && takes_name(old) && borrower.is_none() {
+        let explain = || explain(scopes, (kind, name), [old, new]);
+        // The whole state may read the data of its parts.
+        let takes_name = |access: Access| access.is_write || access.scope != WHOLE;
+        if is_shared && new.is_write && takes_name(old) {
             return Some(Clash::Certain(explain()));
         }
 
-        let is_first_owner = takes_name(new) && !takes_name(old);
-        if is_first_owner || (new.is_write && (!old.is_write || scopes.owns(old.scope, new.scope)))
-        {
+        if new.is_write && !old.is_write || takes_name(new) && !takes_name(old) {
             claim.by = new;
         }
 
@@ -228,16 +217,16 @@ impl Claims {
         (kind, name): (NameKind, &str),
         new: Access,
     ) -> Option<Clash> {
-        let clash = self.lacks_prefix(scopes, (kind, name), new);
-        if !matches!(clash, Some(Clash::Certain(_))) {
-            let claim = Claim {
-                by: new,
-                is_lasting: new.is_during_init || clash.is_some(),
-                is_reported: false,
-            };
-            self.by_kind[kind as usize].insert(name.into(), claim);
+        if let Some(text) = self.lacks_prefix(scopes, (kind, name), new) {
+            return Some(Clash::Certain(text));
         }
-        clash
+        let claim = Claim {
+            by: new,
+            is_lasting: new.is_during_init,
+            is_reported: false,
+        };
+        self.by_kind[kind as usize].insert(name.into(), claim);
+        None
     }
 
     /// Frees the name of a removed key.
@@ -249,12 +238,7 @@ impl Claims {
     }
 }
 
-fn explain(
-    scopes: &Scopes,
-    (kind, name): (NameKind, &str),
-    accesses: [Access; 2],
-    borrower: Option<usize>,
-) -> String {
+fn explain(scopes: &Scopes, (kind, name): (NameKind, &str), accesses: [Access; 2]) -> String {
     let [old, new] = accesses.map(|access| {
         let verb = if access.is_write { "writes" } else { "reads" };
         let file = access.call.file();
@@ -268,11 +252,14 @@ fn explain(
         "two places use the {kind} `{name}` on the disk: {old}, and {new}; rename the {kind}, or \
          write `#[part(prefix = \"…\")]` on the part"
     );
-    if let Some(part) = borrower {
+    // A part comes after its owner.
+    let [first, second] = accesses.map(|access| access.scope);
+    let part = first.max(second);
+    if scopes.owns(first.min(second), part) && !scopes.0[part].is_sealed {
         text.push_str(
-            "; if both are code of the part, move its method into the `impl` with `#[handlers]`; ",
+            "; if both are code of the part, move its method into its `impl`, or begin it with \
+             `let cx = cx.of(self);`, and mark that `impl` with `#[handlers(sealed)]`",
         );
-        text.push_str(&scopes.advise_seal(part));
     }
     text
 }

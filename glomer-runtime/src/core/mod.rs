@@ -19,7 +19,6 @@ mod service_keys;
 mod storage;
 mod tasks;
 mod timers;
-mod unsealed;
 
 use std::cell::{Cell, RefCell};
 use std::fmt::Display;
@@ -44,7 +43,6 @@ use self::service_keys::ServiceKeys;
 use self::storage::Storage;
 pub(crate) use self::tasks::{MAX_WAITING, RunningTask, Task, Tasks};
 pub(crate) use self::timers::{ReleasedTimers, TimerAction, TimerKey, Timers};
-pub(crate) use self::unsealed::FunctionLines;
 use crate::hooks::{Hooks, TraceEvent};
 use crate::log::self_waking;
 use crate::message::{Error, Message};
@@ -166,8 +164,8 @@ impl Core {
             .trace(|| TraceEvent::Step(self.tasks.spawned() as usize));
     }
 
-    /// Runs code of the user, like [`panic::catch`]. Logs the panics that the code caught itself at any level
-    /// but `off`, because the hook of the runtime keeps Rust from printing them.
+    /// Runs code of the user, like [`panic::catch`]. Logs the panics that the code caught itself at any
+    /// level, because the hook of the runtime keeps Rust from printing them.
     pub(crate) fn catch<R>(&self, code: impl FnOnce() -> R) -> Result<R, String> {
         let result = panic::catch(code);
         if panic::has_caught() {
@@ -179,7 +177,7 @@ impl Core {
     #[cold]
     fn log_caught_panics(&self) {
         for record in panic::take_caught() {
-            self.log.unless_off(|| record);
+            self.log.push(record);
         }
     }
 
@@ -204,12 +202,11 @@ impl Core {
         }
     }
 
-    /// Puts back a task that still waits. If it keeps waking itself, warns at any level but `off`.
+    /// Puts back a task that still waits. If it keeps waking itself, warns at any level.
     pub(crate) fn park(&self, running: RunningTask) {
         if self.tasks.note_self_waking(&running) {
             let origin = running.task.origin;
-            self.log
-                .unless_off(|| self_waking::record(&origin.to_string()));
+            self.log.push(self_waking::record(&origin.to_string()));
         }
         self.tasks.park(running);
     }

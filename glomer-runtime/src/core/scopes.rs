@@ -4,8 +4,6 @@ use std::any::Any;
 use std::cell::{Cell, OnceCell};
 use std::rc::Weak;
 
-use super::unsealed::FunctionLines;
-
 /// The index of the whole state.
 pub(crate) const WHOLE: usize = 0;
 
@@ -28,9 +26,6 @@ pub(crate) struct Scope {
     pub(crate) pointers: Vec<&'static str>,
     /// Whether the part declares that all its code uses its own context.
     pub(crate) is_sealed: bool,
-    /// Kept for compatibility: a conflicting write within these lines panics even if the part is
-    /// unsealed.
-    pub(crate) functions: FunctionLines,
     /// The types of the messages that it handles, without the prefix.
     pub(crate) messages: Vec<&'static str>,
 }

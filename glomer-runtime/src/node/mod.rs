@@ -461,7 +461,7 @@ impl<S: 'static> Node<S> {
     }
 
     /// Takes the new log records. The node keeps up to 4 MiB of them, and drops the oldest beyond
-    /// that.
+    /// that, apart from the first 10,000 errors.
     pub fn take_log(&mut self) -> Vec<Record> {
         self.core.log.take()
     }

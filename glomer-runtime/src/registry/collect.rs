@@ -9,7 +9,7 @@ use std::rc::Rc;
 use super::erased::{AnyEvery, AnyHandler, AnyShared, StateType};
 use super::registration::{Function, GenericType, PartField, Project, React, Registration, Table};
 use crate::context::{Context, Shared};
-use crate::core::{FunctionLines, Scope, Scopes, WHOLE};
+use crate::core::{Scope, Scopes, WHOLE};
 use crate::hooks::Shown;
 use crate::message::{Init, Message};
 
@@ -172,8 +172,6 @@ impl Registry {
         }
         functions.sort_by_key(|function| (function.location.file, function.location.line));
         for function in functions {
-            let lines = function.location.line..=function.last_line;
-            scopes[index].functions.add(function.location.file, lines);
             scopes[index].messages.extend(function.message);
             self.add_function(scopes, function, index)?;
         }
@@ -362,7 +360,6 @@ fn new_scope(state: StateType, owner: Option<usize>, path: String, prefix: Strin
         address: Cell::default(),
         pointers: Vec::new(),
         is_sealed: false,
-        functions: FunctionLines::default(),
         messages: Vec::new(),
     }
 }

@@ -64,8 +64,6 @@ pub struct Handler<S: 'static> {
     pub name: &'static str,
     /// The position of the function.
     pub location: Location,
-    /// The position of its closing brace.
-    pub end: Location,
     /// Writes the state as text; `None` if its type has no way.
     pub show: Option<Show<S>>,
     /// Reads the parameters, calls the function and sends the reply.
@@ -98,8 +96,6 @@ pub struct Every<S: 'static> {
     pub name: &'static str,
     /// The position of the function.
     pub location: Location,
-    /// The position of its closing brace.
-    pub end: Location,
     /// The period between two runs.
     pub period: Period<S>,
     /// Writes the state as text; `None` if its type has no way.

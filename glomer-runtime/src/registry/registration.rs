@@ -15,7 +15,6 @@ pub struct Registration {
     pub(super) message: Option<&'static str>,
     pub(super) name: &'static str,
     pub(super) location: Location,
-    pub(super) last_line: u32,
     /// Whether the function has no state parameter. Its state type is `()` then.
     pub(super) is_for_every_node: bool,
     pub(super) state: fn() -> StateType,
@@ -48,7 +47,6 @@ impl Registration {
             message: Some(handler.message),
             name: handler.name,
             location: handler.location,
-            last_line: handler.end.line,
             show: &handler.show,
             is_for_every_node: false,
             state: StateType::of::<S>,
@@ -79,7 +77,6 @@ impl Registration {
             message: None,
             name: every.name,
             location: every.location,
-            last_line: every.end.line,
             show: &every.show,
             is_for_every_node: false,
             state: StateType::of::<S>,

@@ -158,6 +158,9 @@ pub(super) fn serve(
                 } else if !input.read_or_wait()? {
                     break;
                 }
+                if node.core.log.is_full() {
+                    stderr.write_log(node);
+                }
                 // A simulated disk gets a turn's writes together, since one sync covers them.
                 if node.output_len() >= OUTPUT_BATCH && greeting.disk.is_none() {
                     stdout.gather(node, stderr, greeting.syncs, &mut lines)?;

@@ -50,8 +50,9 @@ const FLUSH_TIMEOUT: Duration = Duration::from_millis(100);
 /// Standard output carries only messages. While the node runs, the output of `println!` in handlers
 /// goes to standard error.
 ///
-/// The log of the runtime never blocks the node. If standard error is full, up to 64 KiB of log
-/// records wait. The runtime drops further records, and logs their number as soon as it can.
+/// The log of the runtime never blocks the node. If standard error is full, up to 16 MiB of log
+/// records wait, and then up to 10,000 more errors. The runtime drops further records, and logs their
+/// number as soon as it can.
 ///
 /// The output of `println!` and `eprintln!` in handlers waits for a reader, as in any program. If
 /// standard error is closed, these macros panic, and the request gets error 13.
@@ -161,7 +162,8 @@ impl Stdio {
             // The reader of the output has ended, so there is no one to report to.
             Err(error) if is_broken_pipe(&*error) => ExitCode::SUCCESS,
             Err(error) => {
-                stderr.log(format_args!("glomer {}: {error}", Level::Error));
+                let level = Level::Error;
+                stderr.log(level, format_args!("glomer {level}: {error}"));
                 ExitCode::FAILURE
             }
         };
@@ -203,6 +205,7 @@ fn serve(how: Stdio, node: Result<AnyNode, BoxError>, stderr: &mut Stderr) -> Re
     if let Some(level) = setting("GLOMER_LOG", str::parse)? {
         node.set_log_level(level);
     }
+    node.core.log.keep_all();
     node.warn_of_other_states();
 
     if setting("GLOMER_PEERS", peers)?.is_none() {
@@ -213,6 +216,7 @@ fn serve(how: Stdio, node: Result<AnyNode, BoxError>, stderr: &mut Stderr) -> Re
 
     if io::stdin().is_terminal() {
         stderr.log(
+            Level::Info,
             "glomer: reading messages from the terminal, one JSON object a line; \
              see `glomer test --help` for a whole cluster",
         );
@@ -267,7 +271,7 @@ fn run_turns(
 
         node.begin(now);
         while input.hand_over(node) {
-            if node.output_len() >= OUTPUT_BATCH {
+            if node.output_len() >= OUTPUT_BATCH || node.core.log.is_full() {
                 stdout.write(node, stderr)?;
             }
         }

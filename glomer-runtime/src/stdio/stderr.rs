@@ -9,10 +9,12 @@ use rustix::event::{PollFd, PollFlags};
 use rustix::io::Errno;
 
 use super::poll::wait;
-use crate::log::Level;
+use crate::log::{Level, MAX_EXTRA_ERRORS};
+use crate::node::AnyNode;
 
-/// The limit of waiting lines, in bytes. A single line may be longer.
-const LIMIT: usize = 64 * 1024;
+/// The limit of waiting lines, in bytes. A single line may be longer. The node cannot wait for a reader, so this
+/// is how far one may fall behind.
+const LIMIT: usize = 16 * 1024 * 1024;
 
 /// The number of bytes that a writable pipe accepts without blocking: the minimum that POSIX
 /// guarantees.
@@ -28,6 +30,8 @@ pub(super) struct Stderr {
     written: usize,
     /// The total length of the waiting lines, in bytes.
     size: usize,
+    /// The number of errors that exceeded the limit since no line was last waiting.
+    extra_errors: usize,
     /// The number of dropped lines since the last message about them.
     lost: u64,
     /// Whether the last attempt to write failed.
@@ -35,13 +39,30 @@ pub(super) struct Stderr {
 }
 
 impl Stderr {
+    /// Takes the log of the node, and writes what fits.
+    pub(super) fn write_log(&mut self, node: &mut AnyNode) {
+        for record in node.take_log() {
+            self.log(record.level, record);
+        }
+        self.write(Duration::ZERO);
+    }
+
     /// Writes a line, as soon as there is room.
-    pub(super) fn log(&mut self, text: impl Display) {
+    pub(super) fn log(&mut self, level: Level, text: impl Display) {
         let line = format!("{text}\n");
         self.failed = false;
-        if self.size + line.len() > LIMIT && !self.waiting.is_empty() {
-            self.lost += 1;
-            return;
+        if self.size + line.len() > LIMIT {
+            self.write(Duration::ZERO);
+        }
+
+        if self.waiting.is_empty() {
+            self.extra_errors = 0;
+        } else if self.size + line.len() > LIMIT {
+            if level != Level::Error || self.extra_errors == MAX_EXTRA_ERRORS {
+                self.lost += 1;
+                return;
+            }
+            self.extra_errors += 1;
         }
         self.size += line.len();
         self.waiting.push_back(line);

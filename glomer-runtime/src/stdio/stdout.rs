@@ -140,10 +140,7 @@ impl Stdout {
 
     /// Writes the log of the node, and takes its output.
     fn take_output(&mut self, node: &mut AnyNode, stderr: &mut Stderr) -> io::Result<()> {
-        for record in node.take_log() {
-            stderr.log(record);
-        }
-        stderr.write(Duration::ZERO);
+        stderr.write_log(node);
         node.swap_output(&mut self.output);
         if node.lacks_disk() {
             return Err(disk::missing());

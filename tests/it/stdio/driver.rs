@@ -310,25 +310,32 @@ fn a_node_continues_with_a_broken_stderr() {
 }
 
 #[test]
-fn a_node_counts_the_log_lines_that_a_full_stderr_loses() {
-    const LINES: usize = 20_000;
-    let mut node = logs_lines(LINES, probe(&[]));
-    let stderr = BufReader::new(node.take_stderr());
+fn a_full_stderr_loses_no_error_and_counts_the_other_lines() {
+    const LINES: usize = 400;
+    let mut node = probe(&[]);
+    node.init();
+    let text = "x".repeat(64 << 10);
+    for _ in 0..LINES {
+        node.send(json!({"type": "log", "text": text}));
+    }
+    node.send(json!({"type": "panic", "msg_id": 1}));
+    assert_eq!(node.receive_type("error")["code"], 13);
+
     let mut written = 0;
+    let mut panics = 0;
     let mut lost = 0;
-    for line in stderr.lines() {
+    for line in BufReader::new(node.take_stderr()).lines() {
         let line = line.unwrap();
         if line.ends_with("could not be written to standard error") {
             lost = line.split(' ').nth(2).unwrap().parse().unwrap();
             break;
         }
-        assert!(line.contains(" ignored: "), "{line}");
-        written += 1;
+        written += usize::from(line == text);
+        panics += usize::from(line.contains("as asked"));
     }
-    // The message of the panic came last, so it is lost, too.
-    assert_eq!(written + lost, LINES + 1);
+    assert_eq!((written + lost, panics), (LINES, 1));
     assert!(
-        written > 1000 && lost > 1000,
+        written > 250 && lost > 100,
         "{written} written, {lost} lost"
     );
     let (status, ..) = node.finish();

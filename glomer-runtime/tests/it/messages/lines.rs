@@ -703,3 +703,30 @@ fn a_log_that_nobody_takes_stays_bounded() {
     assert!(last.starts_with(&format!("line {LINES} ")), "{last}");
     assert_eq!(node.take_log(), []);
 }
+
+#[derive(Default)]
+struct Fragile;
+
+#[handler("shatter")]
+fn shatter(_: &Fragile) {
+    panic!("in pieces");
+}
+
+#[handler("shout")]
+fn shout(_: &Fragile, cx: &Context) {
+    cx.log("x".repeat(3 << 20));
+}
+
+#[test]
+fn neither_later_records_nor_the_level_hide_an_error() {
+    for level in [Level::Warn, Level::Off] {
+        let node = &mut crate::support::start::<Fragile>();
+        node.set_log_level(level);
+        for kind in ["shatter", "shout", "shout"] {
+            crate::support::ask(node, "c1", json!({"type": kind}));
+        }
+        let log = node.take_log();
+        let errors = log.iter().filter(|record| record.level == Level::Error);
+        assert_eq!(errors.count(), 1, "{level}");
+    }
+}

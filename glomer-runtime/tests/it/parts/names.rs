@@ -236,30 +236,26 @@ fn a_write_to_a_name_of_a_part_is_refused_with_both_locations() {
 }
 
 #[test]
-fn a_write_to_a_name_that_a_part_loaded_gets_a_warning() {
+fn a_write_to_a_name_that_a_part_only_loaded_is_refused() {
     let node = &mut start::<Owner>();
-    ask(node, "c1", json!({"type": "put", "key": "value"}));
-    let warning = log(node);
-    let part = format!("the part `register` reads it at {}", location(".load("));
-    assert!(warning.contains(&part), "{warning}");
-    let reply = ask(node, "c1", json!({"type": "write", "value": 7}));
+    let reply = ask(node, "c1", json!({"type": "put", "key": "value"}));
     assert_eq!(reply["code"], Error::CRASH);
+    let part = format!("the part `register` reads it at {}", location(".load("));
+    assert!(log(node).contains(&part));
 }
 
 #[test]
-fn a_method_that_uses_the_context_of_its_owner_works_with_one_warning() {
+fn a_method_that_uses_the_context_of_its_owner_is_refused_with_the_way_out() {
     let node = &mut start::<Owner>();
-    for _ in 0..2 {
-        feed(node, "c1", json!({"type": "write", "value": 7}));
-        assert_eq!(
-            ask(node, "c1", json!({"type": "clear"}))["type"],
-            "clear_ok"
-        );
-    }
-    let warnings = log(node);
-    assert_eq!(warnings.lines().count(), 1, "{warnings}");
-    assert!(warnings.contains("with `#[handlers]`"), "{warnings}");
-    assert!(warnings.contains("`#[handlers(sealed)]`"), "{warnings}");
+    feed(node, "c1", json!({"type": "write", "value": 7}));
+    let reply = ask(node, "c1", json!({"type": "clear"}));
+    assert_eq!(reply["code"], Error::CRASH);
+    let log = log(node);
+    assert!(
+        log.contains("cx.of(self)") && log.contains("`#[handlers(sealed)]`"),
+        "{log}"
+    );
+    node.disk(|disk| assert_eq!(disk.value("value"), Some("7")));
 }
 
 /// A part without a size, which only uses the disk.

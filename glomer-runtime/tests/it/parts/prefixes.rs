@@ -1,5 +1,6 @@
 //! Data that a part would not find again, because a write lacks its prefix or the prefix has changed.
 
+use glomer_runtime::driver::Contents;
 use glomer_runtime::sim::Cluster;
 use glomer_runtime::{Node, prelude::*};
 use serde_json::json;
@@ -66,31 +67,25 @@ fn write_by(node: &mut Node<Owner>, by: &str) -> bool {
 }
 
 #[test]
-fn a_write_that_may_lack_the_prefix_gets_one_warning() {
-    for (by, name) in [
-        ("another impl", "c.steps"),
-        ("a copy", "c.count"),
-        ("another file", "r.value"),
+fn a_write_that_may_lack_the_prefix_is_refused() {
+    for (by, name, advice) in [
+        ("another impl", "c.steps", "(sealed)"),
+        ("another file", "r.value", "(sealed)"),
+        ("the owner", "c.count", "(sealed)"),
+        ("a copy", "c.count", "on the field of the part"),
     ] {
         let node = &mut start::<Owner>();
-        assert!(write_by(node, by) && write_by(node, by));
+        assert!(!write_by(node, by), "{by}");
         let log = log(node);
-        assert_eq!(log.lines().count(), 1, "{by}: {log}");
         let part = format!("` uses `{name}`");
-        assert!(log.contains(&part) && log.contains("(sealed)"), "{log}");
+        assert!(log.contains(&part) && log.contains(advice), "{log}");
     }
 }
 
 #[test]
 fn an_owner_and_its_prefixed_part_may_use_the_same_names() {
     let node = &mut start::<Owner>();
-    for by in [
-        "the part",
-        "the context of the part",
-        "the owner",
-        "total",
-        "other",
-    ] {
+    for by in ["the part", "the context of the part", "total", "other"] {
         assert!(write_by(node, by));
         assert_eq!(log(node), "", "{by}");
     }
@@ -98,16 +93,42 @@ fn an_owner_and_its_prefixed_part_may_use_the_same_names() {
 
 /// Returns the log of a node that starts twice with this key on its disk, and whether it then serves.
 fn starts_with(key: &str) -> (Vec<String>, bool) {
-    let mut cluster = Cluster::<Owner>::new(1).tolerate_panics().start();
-    let write = || Write { by: key.into() };
-    cluster.call("n0", write()).unwrap();
-    let before = cluster.log().count();
+    let mut log = Vec::new();
+    let mut disk = stored(&[key], &[]);
+    let mut serves = false;
     for _ in 0..2 {
-        let _ = glomer_runtime::sim::catch_failure(|| cluster.restart("n0"));
+        let mut node = Node::<Owner>::new(0).unwrap();
+        node.set_disk(disk);
+        ask(
+            &mut node,
+            "c0",
+            json!({"type": "init", "node_id": "n1", "node_ids": ["n1"]}),
+        );
+        log.extend(node.take_log().into_iter().map(|record| record.text));
+        serves = write_by(&mut node, "other");
+        disk = node.disk(Clone::clone).unwrap();
     }
-    let records = cluster.log().skip(before);
-    let log = records.map(|(_, _, record)| record.text.clone()).collect();
-    (log, cluster.call("n0", write()).is_ok())
+    (log, serves)
+}
+
+/// An earlier version of the program, without parts.
+#[derive(Default)]
+struct Earlier;
+
+#[handler("store")]
+fn store(_: &Earlier, cx: &Context, keys: Vec<String>, logs: Vec<String>) {
+    keys.iter().for_each(|key| put(cx, key));
+    logs.iter().for_each(|log| _ = cx.disk().append(log, &1));
+}
+
+fn stored(keys: &[&str], logs: &[&str]) -> Contents {
+    let mut node = start::<Earlier>();
+    ask(
+        &mut node,
+        "c1",
+        json!({"type": "store", "keys": keys, "logs": logs}),
+    );
+    node.disk(Clone::clone).unwrap()
 }
 
 #[test]
@@ -145,19 +166,10 @@ fn write_as_before(_: &Moving, cx: &Context) {
     put(cx, "count");
 }
 
-#[handler("step_as_before")]
-fn step_as_before(_: &Moving, cx: &Context) {
-    cx.disk().append("steps", &1);
-}
-
 #[test]
 fn a_start_that_fails_keeps_the_data_that_it_has_moved() {
-    let mut node = start::<Moving>();
-    ask(&mut node, "c1", json!({"type": "write_as_before"}));
-    ask(&mut node, "c1", json!({"type": "step_as_before"}));
-
     let mut next = Node::<Moving>::new(0).unwrap();
-    next.set_disk(node.disk(Clone::clone).unwrap());
+    next.set_disk(stored(&["count"], &["steps"]));
     let init = json!({"type": "init", "node_id": "n1", "node_ids": ["n1"]});
     assert_eq!(ask(&mut next, "c0", init)["code"], Error::CRASH);
     next.disk(|disk| assert_eq!(disk.value("c.count"), Some("1")));
