@@ -7,7 +7,7 @@ use glomer_runtime::sim::MessageChange;
 
 use super::Markers;
 
-/// The changes to a run in virtual time. The default changes nothing.
+/// The changes to a run that no option describes. The default changes nothing.
 #[derive(Clone, Debug, Default)]
 pub struct Experiment {
     /// The messages that arrive once and without delay, as do their replies.
@@ -26,6 +26,8 @@ pub struct Experiment {
     pub delays_idle_loops: bool,
     /// The run ends early after this many turns, message events and polls.
     pub max_work: Option<u64>,
+    /// The load phase ends early once it has drawn this many operations.
+    pub max_operations: Option<u64>,
 }
 
 /// The markers that a replay sends, and when it looks for them. Times are in ns, on the scale of the history.

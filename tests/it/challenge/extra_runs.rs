@@ -249,3 +249,28 @@ fn a_challenge_keeps_a_result_that_arrives_while_it_runs() {
     let (_, list) = store.glomer("challenge --store .");
     assert_eq!(list.matches(" done").count(), 2, "{list}");
 }
+
+/// A correct node for 3a that starts a thread, and has room for the values of an official run.
+const BOUNDED: &str = r#"#!/usr/bin/env python3
+import json, sys, threading
+
+threading.Thread(target=threading.Event().wait, daemon=True).start()
+values = []
+for line in sys.stdin:
+    request = json.loads(line)
+    body = request["body"]
+    reply = {"type": body["type"] + "_ok", "in_reply_to": body["msg_id"]}
+    if body["type"] == "broadcast":
+        values.append(body["message"])
+        assert len(values) < 200, "no more room"
+    elif body["type"] == "read":
+        reply["messages"] = values
+    print(json.dumps({"src": request["dest"], "dest": request["src"], "body": reply}), flush=True)
+"#;
+
+#[test]
+fn the_run_in_real_time_has_no_more_operations_than_an_official_one() {
+    if glomer_test_support::has_tracer() {
+        challenge_with(BOUNDED, "3a --seed 1", 0);
+    }
+}

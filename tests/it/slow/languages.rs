@@ -598,3 +598,29 @@ fn the_stderr_of_a_program_that_fails_at_init_is_printed() {
     );
     assert!(printed.contains("Exception: no config"), "{printed}");
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_go_map_without_a_lock_fails_its_challenge() {
+    let Some(go) = tool("go") else { return };
+    let sandbox = Sandbox::new(GLOMER);
+    let node = sandbox.path("node");
+    let mut build = Command::new(go);
+    build.args(["build", "-o"]).arg(&node);
+    assert!(
+        build
+            .arg(format!("{LANGUAGES}/races.go"))
+            .status()
+            .unwrap()
+            .success()
+    );
+
+    let challenge = "challenge 3a --clock virtual --seed 1 --no-shrink";
+    assert!(run(&sandbox, challenge, &node, "-- locks").status.success());
+    let output = run(&sandbox, challenge, &node, "");
+    let printed = stdout(&output) + &stderr(&output);
+    assert!(
+        !output.status.success() && printed.contains("concurrent map"),
+        "{printed}"
+    );
+}

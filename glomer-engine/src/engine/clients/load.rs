@@ -22,6 +22,7 @@ use crate::workloads::threads::Threads;
 
 pub(crate) struct Load {
     time_limit: Duration,
+    remaining_operations: u64,
     /// `None` if the run draws no operations.
     pace: Option<Pace>,
     seeds: Rng,
@@ -53,6 +54,7 @@ impl Load {
         };
         Load {
             time_limit: plan.time_limit,
+            remaining_operations: plan.experiment.max_operations.unwrap_or(u64::MAX),
             pace,
             seeds,
             seed: None,
@@ -104,6 +106,10 @@ impl Load {
 
     pub(crate) fn note_drawn(&mut self, at: Duration) {
         self.seed = None;
+        self.remaining_operations = self.remaining_operations.saturating_sub(1);
+        if self.remaining_operations == 0 {
+            self.time_limit = at;
+        }
         if let Some(pace) = &mut self.pace {
             pace.took_place(at);
         }

@@ -36,6 +36,10 @@ const MIN_RATE: f64 = 100.0;
 /// With this fault interval, a fault hardly ever ends before a short run does.
 const LASTING_FAULT: Duration = Duration::from_secs(1_000);
 
+/// Maximum number of tries of the run in real time. On two busy cores, each try of 3b finds a Go map without a lock
+/// with a chance of about a third.
+const MAX_TRIES: u64 = 10;
+
 /// A run after the official ones.
 struct ExtraRun {
     /// How it differs from these: `with many clients`.
@@ -140,16 +144,21 @@ impl Series<'_> {
             return Ok(official);
         }
         for extra in self.extra_runs(&official) {
-            let job = self.silent_job(extra.case)?;
-            let report = Report::new(job.run_seed(extra.seed)?);
+            let mut job = self.silent_job(extra.case)?;
+            let report = Report::new(if official.has_threads && !job.case.is_virtual() {
+                self.race_threads(&mut job, extra.seed)?
+            } else {
+                job.run_seed(extra.seed)?
+            });
             if job.is_interrupted() {
                 official.ending = Ending::Broken;
                 official.outcome.done = false;
                 official.outcome.verdict = BROKEN.to_owned();
                 break;
             }
-            let (true, Some(reason)) = ((extra.is_finding)(&report), report.decisive_reason())
-            else {
+            let counts =
+                (extra.is_finding)(&report) || report.run.epilogue.shortcuts.delayed_idle_loops;
+            let (true, Some(reason)) = (counts, report.decisive_reason()) else {
                 continue;
             };
             if report.case.nemesis.is_none() {
@@ -175,6 +184,28 @@ impl Series<'_> {
             official.outcome.caveat = Some(headline);
         }
         Ok(official)
+    }
+
+    /// Runs a job in real time until it has had its time, or fails. A correct node may hold a thread for each operation,
+    /// so no try has more operations than an official run.
+    fn race_threads(&self, job: &mut Job<'_>, seed: u64) -> io::Result<Inquiry> {
+        let official = self.case();
+        let operations = official.rate.zip(official.time_limit);
+        job.experiment.max_operations =
+            operations.map(|(rate, time)| (rate * time.as_secs_f64()) as u64);
+
+        let mut load_time = Duration::ZERO;
+        let mut tries = 0;
+        loop {
+            let tried = job.run_seed(seed)?;
+            let last = tried.trial.run.schedule.operations.last();
+            load_time += last.map_or(Duration::ZERO, |op| op.at);
+            tries += 1;
+            let is_over = tries == MAX_TRIES || load_time >= LENGTH || job.is_interrupted();
+            if is_over || is_unsafe(&tried.trial) {
+                return Ok(tried);
+            }
+        }
     }
 
     fn extra_runs(&self, official: &ChallengeRun) -> Vec<ExtraRun> {
@@ -208,12 +239,9 @@ impl Series<'_> {
                 traced: None,
                 time_limit: Some(2 * LENGTH),
                 concurrency: Some(Concurrency::Total(64)),
-                // Threads overlap only if requests wait for the node. At 1,000 a second, a Go map without a lock passed.
-                rate: Some(if self.workload.outputs_grow() {
-                    4_000.0
-                } else {
-                    50_000.0
-                }),
+                // Threads overlap only if requests wait for the node. At 4,000 a second, 200 operations did
+                // not show a Go map without a lock.
+                rate: Some(50_000.0),
                 latency: None,
                 // Clients retry their final reads until the nodes agree, and a late value is no finding.
                 recovery_time: Some(Duration::ZERO),

@@ -8,7 +8,7 @@ use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::verdict::Validity;
 use glomer_engine::faults::Partition;
 use glomer_engine::faults::plan::Plan;
-use glomer_engine::internal::AnyWorkload;
+use glomer_engine::internal::{AnyWorkload, Experiment};
 use glomer_test::internal::case::{Case, ClockKind};
 use glomer_test::internal::explanation::without_backtraces;
 use glomer_test::internal::inquiry::{Inquiry, locked, repetition};
@@ -231,7 +231,10 @@ impl Series<'_> {
         };
         Ok(Job {
             logs: Logs::temporary()?,
-            delays_idle_loops: true,
+            experiment: Experiment {
+                delays_idle_loops: true,
+                ..Experiment::default()
+            },
             kept_options: self.args.options.kept.clone(),
             progress: self.progress.for_part_of_challenge(),
             clock: Arc::clone(self.clock),

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use glomer_engine::faults::plan::Plan;
-use glomer_engine::internal::{AnyWorkload, Workloads};
+use glomer_engine::internal::{AnyWorkload, Experiment, Workloads};
 use glomer_test::internal::case::Case;
 use glomer_test::internal::inquiry::{Detail, Inquiry, Lab, locked};
 use glomer_test::internal::report::summary::Summary;
@@ -39,7 +39,7 @@ pub(crate) struct Job<'a> {
     pub(crate) kept_options: Vec<String>,
     /// The challenge of the run that the command stores. A challenge stores only one.
     pub(crate) challenge: OnceLock<ChallengeSeed>,
-    pub(crate) delays_idle_loops: bool,
+    pub(crate) experiment: Experiment,
     /// The file of the case's schedule.
     pub(crate) schedule_file: Option<PathBuf>,
     /// Whether the case comes from a stored run, so that the user may not know its programs.
@@ -106,7 +106,7 @@ impl<'a> Job<'a> {
             challenge: OnceLock::new(),
             schedule_file: None,
             is_stored: false,
-            delays_idle_loops: false,
+            experiment: Experiment::default(),
             other_workloads: None,
             interrupt: Arc::default(),
             clock: Arc::default(),
@@ -167,7 +167,7 @@ impl<'a> Job<'a> {
     /// Returns the case and the plan of a seed.
     pub(crate) fn input(&self, seed: u64) -> Result<(Case, Plan), String> {
         let (case, mut plan) = self.case.of_seed(&self.workload, seed)?;
-        plan.experiment.delays_idle_loops = self.delays_idle_loops;
+        plan.experiment = self.experiment.clone();
         (plan.log_net_send, plan.log_net_recv) =
             (self.output.log_net_send, self.output.log_net_recv);
         Ok((case, plan))
