@@ -228,6 +228,10 @@ impl Run {
             self.problem.get_or_insert(Problem::without_node(kind));
             false
         });
+        for name in chooser.values.keys() {
+            let is_offered = choices.contains_key(name);
+            self.impact.awaited_options.insert(name.clone(), is_offered);
+        }
         let unused = chooser
             .values
             .iter()

@@ -263,6 +263,7 @@ impl Engine {
     /// Returns a warning for each change to a message that no node sent.
     pub(crate) fn unused_changes(&mut self) -> Vec<String> {
         let unused: Vec<String> = self.network.unused_changes().collect();
+        self.impact.has_idle_change |= !unused.is_empty();
         for text in &unused {
             self.warnings.add(text.clone());
         }

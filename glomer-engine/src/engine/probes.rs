@@ -42,7 +42,11 @@ impl Engine {
                 Step::SecondWrite | Step::Control | Step::ProbeAgain => true,
                 Step::Failover { lost, .. } => node != lost,
                 Step::LastWrite { writer, .. } => node == writer,
-                Step::AwaitReplies | Step::Settle | Step::PowerOff | Step::PowerOn => false,
+                Step::AwaitReplies
+                | Step::Settle
+                | Step::Outlast { .. }
+                | Step::PowerOff
+                | Step::PowerOn => false,
             };
             if takes_part {
                 probing.start(now, thread);

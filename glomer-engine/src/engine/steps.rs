@@ -8,8 +8,8 @@
 //! 2. Perform the workload's probes on each node, and read until their writes are visible. If the workload's
 //!    checker allows stale reads, write one of the keys again, and read again.
 //! 3. Wait for the replies to requests that timed out without a fault.
-//! 4. If failover is required, cut off each node in turn, and probe the others. If they fail, heal the
-//!    network and probe again, to learn whether the lost node was the cause.
+//! 4. If failover is required, cut off each node in turn, and probe the others, at once and after the recovery
+//!    time. If they fail, heal the network and probe again, to learn whether the lost node was the cause.
 //! 5. If the faults may kill all nodes at once, write, kill all nodes, restart them, and read.
 //! 6. If the workload has a final phase of its own, let the nodes recover, and repeat that phase.
 //!
@@ -32,7 +32,7 @@ use super::epilogue::step::Step;
 use super::{Engine, Phase};
 use crate::workloads::Asks;
 
-/// Minimum number of times that the probes run during one failover, counted over all serving nodes. Each time has a
+/// Minimum number of times that the probes run in each half of a failover, counted over all serving nodes. Each time has a
 /// new key, so that a sharded store does not pass because the probes missed the lost node's keys.
 const FAILOVER_SAMPLES: usize = 4;
 
@@ -200,13 +200,8 @@ impl Engine {
             Step::Reread if self.needs_probes() => Some(Step::Probe),
             Step::Probe | Step::SecondWrite => Some(Step::ReadBack),
             Step::ReadBack if self.needs_second_write() => Some(Step::SecondWrite),
-            Step::Failover { lost, round }
-                if (round + 1) * self.serving_without(lost) < FAILOVER_SAMPLES =>
-            {
-                let round = round + 1;
-                Some(Step::Failover { lost, round })
-            }
-            Step::Failover { .. } => Some(Step::ProbeAgain),
+            Step::Failover { lost, round } => Some(self.step_in_failover(lost, round + 1)),
+            Step::Outlast { lost, round } => Some(Step::Failover { lost, round }),
             Step::Control => None,
             Step::LastWrite { .. } => Some(Step::PowerOff),
             Step::PowerOff => Some(Step::PowerOn),
@@ -221,6 +216,18 @@ impl Engine {
             _ if !self.epilogue.has_probed => None,
             _ if failover.is_some() && !self.recovers() => Some(Step::Settle),
             _ => failover.or_else(|| self.last_write()),
+        }
+    }
+
+    /// Returns what follows so many rounds of probes in a failover. Its second half comes after the recovery time.
+    fn step_in_failover(&self, lost: usize, round: usize) -> Step {
+        let half = FAILOVER_SAMPLES.div_ceil(self.serving_without(lost));
+        if round == half {
+            Step::Outlast { lost, round }
+        } else if round < 2 * half {
+            Step::Failover { lost, round }
+        } else {
+            Step::ProbeAgain
         }
     }
 

@@ -62,6 +62,8 @@ pub struct Schedule {
     pub message_changes: Vec<MessageChange>,
     /// The crash that follows the probes.
     pub final_crash: Option<FinalCrash>,
+    /// The check of a `Test` that the run failed. A schedule cannot hold its code, so a replay must bring such a check.
+    pub failed_check: Option<TestCheck>,
     /// The command line in a file before version 13. It may have a secret, so no new file gets it.
     #[doc(hidden)]
     pub typed_command: Vec<String>,
@@ -155,6 +157,31 @@ pub enum FinalCrash {
     Kill,
     /// A power loss at the acknowledgement.
     PowerLoss,
+}
+
+/// A kind of check that the user writes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum TestCheck {
+    /// An invariant of each turn.
+    Always,
+    /// A check of the states after the recovery time.
+    Eventually,
+    /// A check of the whole run.
+    Judge,
+}
+
+impl TestCheck {
+    /// Returns the name of its method of `Test`.
+    #[doc(hidden)]
+    pub fn name(self) -> &'static str {
+        match self {
+            TestCheck::Always => "always",
+            TestCheck::Eventually => "eventually",
+            TestCheck::Judge => "judge",
+        }
+    }
 }
 
 impl Schedule {

@@ -81,6 +81,14 @@ impl Answer {
         super::request_error::code_of(name)
     }
 
+    /// Returns whether an operation ended with an error after which its request has certainly not taken effect. The
+    /// type of the completion does not show that, because a read fails after any error.
+    pub fn is_definite_error(completed: &Op) -> bool {
+        let error = completed.extra(ERROR_NAME).or(completed.error.as_ref());
+        let name = error.and_then(error_name);
+        name.is_some_and(super::request_error::is_definite)
+    }
+
     /// Says what is wrong with the reply to an operation, if it was malformed.
     pub fn fault_of_reply(completed: &Op) -> Option<&str> {
         let error = completed.error.as_ref()?;

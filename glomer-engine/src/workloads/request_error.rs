@@ -17,6 +17,9 @@ pub const FIRST_CUSTOM_CODE: u32 = 1000;
 /// The name of an error whose code the protocol does not define.
 const UNKNOWN: &str = "unknown";
 
+/// The name of such an error that says that it is definite.
+const CUSTOM: &str = "custom";
+
 /// What errors mean for an operation. After a timeout or a malformed reply, its outcome is unknown,
 /// unless a variant says otherwise.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -174,7 +177,7 @@ impl fmt::Display for RequestError {
 fn error_name(code: i64) -> (&'static str, bool) {
     let error = u32::try_from(code).map(|code| Error::received(code, ""));
     match error {
-        Ok(error) if error.name() != "custom" => (error.name(), error.is_definite()),
+        Ok(error) if error.name() != CUSTOM => (error.name(), error.is_definite()),
         _ => (UNKNOWN, false),
     }
 }
@@ -182,6 +185,11 @@ fn error_name(code: i64) -> (&'static str, bool) {
 /// Returns the code of the error with this name, if the protocol defines it.
 pub(super) fn code_of(name: &str) -> Option<u32> {
     (0..=Error::TXN_CONFLICT).find(|code| name != UNKNOWN && error_name((*code).into()).0 == name)
+}
+
+/// Returns whether the error with this name in a history is definite.
+pub(super) fn is_definite(name: &str) -> bool {
+    name == CUSTOM || code_of(name).is_some_and(|code| error_name(code.into()).1)
 }
 
 #[cfg(test)]

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use glomer_checkers_core::internal::counted;
 use glomer_engine::faults::plan::Plan;
-use glomer_engine::faults::schedule::{PlannedFault, Schedule};
+use glomer_engine::faults::schedule::{PlannedFault, Schedule, TestCheck};
 use glomer_engine::faults::{
-    Duplicate, Effect, Fault, LinkKind, Loss, OneWayPartition, Partition, PowerLoss, named,
+    Duplicate, Effect, Fault, LinkKind, Loss, OneWayPartition, Partition, PowerLoss, Target, named,
 };
 use glomer_engine::workloads::{Broadcast, Kafka, LinKv, TxnListAppend, TxnRwRegister, Workload};
 
@@ -321,28 +321,44 @@ impl Case {
         all
     }
 
-    /// Returns a warning for each condition of the `recorded` run that this replay could not take from it.
-    ///
-    /// # Errors
-    /// If the replay lacks a check of the states. A schedule is data, so it cannot supply that program.
-    pub(super) fn lacking(
+    /// Checks that a replay has the user's checks of the `recorded` run. A schedule is data, so it cannot supply their code.
+    pub(super) fn check_checks(
         &self,
+        schedule: &Schedule,
         recorded: &Case,
-        has_invariant: bool,
+        of_test: &[TestCheck],
         style: Style,
-    ) -> Result<Vec<String>, String> {
+    ) -> Result<(), String> {
+        let lacks = |check: TestCheck| {
+            !of_test.contains(&check) && self.state_checks().all(|(name, _)| name != check.name())
+        };
+        for (check, program) in [
+            (TestCheck::Always, &recorded.always),
+            (TestCheck::Eventually, &recorded.eventually),
+        ] {
+            if let Some(program) = program
+                && lacks(check)
+            {
+                let lack = recorded_with(check.name(), program, style);
+                return Err(format!("{lack}, so add it"));
+            }
+        }
+        match schedule.failed_check {
+            Some(check) if lacks(check) => Err(format!(
+                "the recorded run failed a check of `Test::{}`; without one, the replay may pass although its \
+                 failure is not fixed. Replay it in a `Test` that has this check",
+                check.name()
+            )),
+            _ => Ok(()),
+        }
+    }
+
+    /// Returns a warning for each condition of the `recorded` run that this replay could not take from it.
+    pub(super) fn lacking(&self, recorded: &Case, style: Style) -> Vec<String> {
         let links = recorded.links.filter(|links| *links != LinkKind::Unordered);
         let services = recorded.partition_services.filter(|is_cut_off| *is_cut_off);
         let progress = recorded.require_progress.filter(|is_required| *is_required);
         let failover = recorded.require_failover.filter(|is_required| *is_required);
-        let checks = [
-            ("always", recorded.always.clone(), has_invariant),
-            (
-                "eventually",
-                recorded.eventually.clone(),
-                self.calms_down || self.eventually.is_some(),
-            ),
-        ];
         let conditions = [
             (
                 "links",
@@ -365,23 +381,36 @@ impl Case {
                 self.require_failover.is_some(),
             ),
         ];
-        let warning = |(field, value, has_it): (&str, Option<String>, bool)| {
-            let option = Style::Options.name(field);
-            let name = style.name(field);
-            if has_it {
-                return None;
-            }
-            let value = value?;
-            Some(format!(
-                "the schedule was recorded with {option} {value}; without {name}, the replay may pass although \
-                 its failure is not fixed"
-            ))
-        };
-        match checks.into_iter().find_map(warning) {
-            Some(error) => Err(format!("{error}, so add it")),
-            None => Ok(conditions.into_iter().filter_map(warning).collect()),
-        }
+        let lacking = conditions.into_iter().filter(|(_, _, has_it)| !has_it);
+        lacking
+            .filter_map(|(field, value, _)| Some(recorded_with(field, &value?, style)))
+            .collect()
     }
+}
+
+fn recorded_with(field: &str, value: &str, style: Style) -> String {
+    format!(
+        "the schedule was recorded with {} {value}; without {}, the replay may pass although its failure is not fixed",
+        Style::Options.name(field),
+        style.name(field)
+    )
+}
+
+/// Refuses a fault without effects, unless a run may have recorded it: an aimed or custom fault may find no target,
+/// and in a small cluster, a minority has no node.
+pub(super) fn check_faults(schedule: &Schedule) -> Result<(), String> {
+    let minorities = [Target::Minority, Target::MinorityThird].map(Target::value);
+    let empty = schedule.faults.iter().position(|fault| {
+        fault.effects.is_empty()
+            && named(&fault.fault).is_ok()
+            && !minorities.contains(&fault.value)
+    });
+    empty.map_or(Ok(()), |index| {
+        Err(format!(
+            "faults[{index}] has no \"effects\", and its name alone does nothing; add effects that docs/formats.md \
+             lists, or remove the fault"
+        ))
+    })
 }
 
 /// Returns a warning if the recorded effect of a fault slows no message at another latency.

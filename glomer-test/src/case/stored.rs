@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use glomer_engine::faults::plan::Plan;
-use glomer_engine::faults::schedule::Schedule;
+use glomer_engine::faults::schedule::{Schedule, TestCheck};
 use glomer_engine::faults::{Duplicate, Fault, Loss, Needs};
 use glomer_engine::internal::{AnyWorkload, options_in};
 use serde::{Deserialize, Serialize};
 
 use super::forms::BOOL;
+use super::ignored::check_faults;
 use super::rules::Role;
 use super::{Case, DeliveryOrder, NodeProgram, Style};
 
@@ -83,7 +84,7 @@ impl Case {
     }
 
     /// Returns the case that replays a schedule, and warnings about what the replay changes or lacks. `given` has the
-    /// settings of this case that the user chose, and `has_always` says whether an invariant checks each turn.
+    /// settings of this case that the user chose, and `checks` those of a `Test`.
     ///
     /// # Errors
     /// If the schedule has a wrong setting, or needs what this case lacks.
@@ -92,16 +93,19 @@ impl Case {
         given: &Case,
         workload: &AnyWorkload,
         schedule: &Arc<Schedule>,
-        has_always: bool,
+        checks: &[TestCheck],
         style: Style,
     ) -> Result<Replay, String> {
         let recorded = Case::recorded_in(schedule)?;
+        check_faults(schedule)?;
+        self.check_checks(schedule, &recorded, checks, style)?;
+
         let plan = self.unchecked_plan(workload, 0);
         let mut warnings = given.replaced(&plan, schedule, &recorded, style);
         self.rules.is_shrunk = schedule.is_shrunk;
         let mut case = self.replaying(Arc::clone(schedule), recorded.clone());
         case.rules.role = Role::Replay;
-        warnings.extend(case.lacking(&recorded, has_always, style)?);
+        warnings.extend(case.lacking(&recorded, style));
         Ok(Replay {
             case,
             recorded,

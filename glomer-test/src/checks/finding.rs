@@ -75,6 +75,8 @@ pub enum Finding {
     UnreadableState(String),
     /// Clients performed no operation.
     NoOperation,
+    /// The run is incomplete, because it delayed a loop that blocked no client. This is the loop's most frequent type.
+    DelayedLoop(Option<String>),
     /// A value arrived only after the final reads.
     Late(Late),
     /// Requests timed out before any fault, and never got a reply.
@@ -202,6 +204,8 @@ pub enum Kind {
     NothingChecked,
     /// Clients performed no operation.
     NoOperation,
+    /// A shortcut left out messages that a bug may need.
+    DelayedLoop,
     /// A request never got a reply, and no fault explains that.
     Unanswered,
     /// Requests timed out or were refused, and the latency may explain that.
@@ -255,6 +259,7 @@ impl Finding {
             Finding::Stored(_) | Finding::UnreadableState(_) => Kind::Unreadable,
             Finding::IdleInvariant(_) => Kind::IdleInvariant,
             Finding::NoOperation => Kind::NoOperation,
+            Finding::DelayedLoop(_) => Kind::DelayedLoop,
             Finding::UnusedOption(_) => Kind::UnusedOption,
             Finding::Late(_)
             | Finding::NotReplicated(_)
@@ -282,6 +287,7 @@ impl Finding {
                 "an invariant checked no state"
             }
             Finding::NoOperation => "no operation",
+            Finding::DelayedLoop(_) => "an endless message loop",
             Finding::Late(_) => "late",
             Finding::DirtyWrites(_) => "dirty writes",
             Finding::NoFailover { .. } => NO_FAILOVER,

@@ -76,6 +76,9 @@ pub(super) fn findings(
     if answers.operations == 0 {
         findings.push(Finding::NoOperation);
     }
+    if run.epilogue.shortcuts.delayed_idle_loops {
+        findings.push(Finding::DelayedLoop(run.epilogue.unfinished_loop.clone()));
+    }
     if rules.requires_replication
         && let Some(missed) = progress::missed_replication(run, plan)
     {

@@ -3,6 +3,7 @@
 use glomer_engine::faults::Effect;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
+use glomer_engine::workloads::{Echo, Workload};
 use glomer_runtime::sim::Health;
 
 use super::finding::Finding;
@@ -40,25 +41,32 @@ fn stuck_nodes(run: &Run, plan: &Plan) -> Option<Finding> {
     Some(match run.epilogue.failed_failover().cloned() {
         Some(failover) => Finding::NoFailover { failover, symptoms },
         None => Finding::Stuck {
-            is_excused: !plan.setting.requires_progress || has_excuse(&symptoms, run, plan),
+            is_excused: !plan.setting.requires_progress
+                || may_be_followers(&symptoms, run, plan)
+                || may_stop(run, plan),
             symptoms,
         },
     })
 }
 
-/// Returns whether correct nodes can be stuck like this: followers may refuse requests while another node serves, and a
-/// cluster that lost durable data may have to stop. A panic that ended a node has a finding of its own.
-fn has_excuse(symptoms: &[Symptom], run: &Run, plan: &Plan) -> bool {
-    let may_be_followers = run.epilogue.stuck.len() < plan.setting.client_nodes().len()
-        && symptoms.iter().all(|symptom| symptom.is_refused);
+/// Returns whether the stuck nodes may be correct followers, which refuse requests while another node serves.
+fn may_be_followers(symptoms: &[Symptom], run: &Run, plan: &Plan) -> bool {
+    !plan.setting.requires_every_node
+        && !plan.workload.is_built_in(Echo::NAME)
+        && run.epilogue.stuck.len() < plan.setting.client_nodes().len()
+        && symptoms.iter().all(|symptom| symptom.is_refused)
+}
+
+/// Returns whether a correct cluster may have to stop, because it lost durable data. A panic that ended a node has a
+/// finding of its own.
+pub(super) fn may_stop(run: &Run, plan: &Plan) -> bool {
     let may_lack_data = run.schedule.effects().any(|effect| {
         matches!(
             effect,
             Effect::Wipe(_) | Effect::DiskHealth(_, Health::Lying)
         )
     });
-    !plan.setting.requires_every_node
-        && (may_be_followers || may_lack_data || !run.node_errors.ended.is_empty())
+    !plan.setting.requires_every_node && (may_lack_data || !run.node_errors.ended.is_empty())
 }
 
 /// Returns one symptom for each stuck node, in the order of the clients' nodes.

@@ -10,6 +10,7 @@ use glomer_engine::workloads::{Echo, Workload};
 
 use super::answers::Answers;
 use super::finding::{Finding, Requests};
+use super::progress::may_stop;
 use super::unserved::unserved;
 
 pub(super) fn findings(
@@ -119,6 +120,8 @@ impl<'a> Failures<'a> {
         let reports_crashes = run.node_errors.total() == 0;
         // A custom workload may expect rejections, and an unusable request type has a finding of its own.
         let reports_rejections = !plan.workload.is_custom() && epilogue.unusable.is_empty();
+        // A client that retries never ends at a node that has rightly stopped.
+        let reports_endless = !may_stop(run, plan);
 
         let mut failures = Failures::default();
         for (invoked, completed) in run.history.pairs() {
@@ -139,7 +142,9 @@ impl<'a> Failures<'a> {
             }
             let alike = match Answer::new(invoked, completed) {
                 Answer::Timeout if reports_timeouts && is_fault_free => &mut failures.timeouts,
-                Answer::Unfinished if epilogue.endless.contains(&invoked.index) => {
+                Answer::Unfinished
+                    if reports_endless && epilogue.endless.contains(&invoked.index) =>
+                {
                     &mut failures.endless
                 }
                 Answer::Unfinished => &mut failures.unfinished,

@@ -30,7 +30,7 @@ pub struct Symptom {
     /// The last try, and its error unless it timed out.
     pub(crate) last: Op,
     pub(crate) error: Option<Edn>,
-    /// Whether the node replied to it with an error that a correct node may send.
+    /// Whether the node replied to it with a definite error, as a correct follower may.
     pub(crate) is_refused: bool,
     /// The code of that error if most tries got it, unless it says that the node waits for others.
     pub(crate) refusal: Option<u32>,
@@ -74,10 +74,8 @@ impl Symptom {
             last: last.invoked.clone(),
             error: last.reply().and_then(|op| op.error.clone()),
             is_refused: stuck.lacks.is_none()
-                && !matches!(
-                    last.answer(),
-                    Answer::Timeout | Answer::Unfinished | Answer::Rejected
-                ),
+                && last.answer() != Answer::Rejected
+                && last.completed.is_some_and(Answer::is_definite_error),
             refusal: log.refusal(),
             given_up,
             lacks: stuck.lacks.clone(),

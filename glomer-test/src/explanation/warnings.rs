@@ -48,11 +48,7 @@ pub(crate) fn warnings(trial: &Trial) -> Vec<String> {
         Validity::True => trial.suspected_shortcuts(),
         _ => None,
     };
-    let has_delay = run.epilogue.shortcuts.delayed_idle_loops;
-    let delay = "Glomer delayed the message loop to save time. So the count of messages is too low, and a bug that needs \
-                 more of them stays hidden; `glomer test` runs the loop at full speed";
     wasteful
-        .chain(has_delay.then(|| delay.to_owned()))
         .chain(ended)
         .chain(caveats)
         .chain(shortcuts.map(sentences::shortcut_advice))

@@ -22,7 +22,7 @@ pub fn causes() -> String {
 pub fn causes_in_process(is_traced: bool) -> String {
     if is_traced {
         return "look for input from the network or from files outside of the run, random numbers of the processor \
-            (`RDRAND`), the name of the working directory, and ids of threads or child processes in messages"
+            (`RDRAND`), and ids of threads or child processes in messages"
             .to_owned();
     }
     let causes = "look for random numbers and clocks of the system (in Rust, `thread_rng` and `Instant::now`), \

@@ -15,6 +15,9 @@ use crate::checks::finding::Finding;
 use crate::judge::recording::Recording;
 use crate::judge::{Diagnosis, Ending, Trial};
 
+/// The number of further messages with which a loop still runs at full speed. They take a few seconds.
+const CHEAP_LOOP: u64 = 250_000;
+
 /// Runs and judges cases.
 #[allow(missing_debug_implementations, reason = "nodes hold closures")]
 pub struct Lab<'a> {
@@ -55,8 +58,8 @@ impl<'a> Lab<'a> {
         }
     }
 
-    /// Runs the plan of a case, and judges the run. If the delay of idle loops may have decided the verdict, runs the plan
-    /// again without it.
+    /// Runs the plan of a case, and judges the run. The delay of idle loops makes a run unknown, so it stays only if
+    /// such a loop is endless and costly, and all that is wrong. Otherwise, the plan runs again without the delay.
     ///
     /// # Errors
     /// If the run cannot take place.
@@ -69,7 +72,8 @@ impl<'a> Lab<'a> {
         let keeps_delay = has_delayed
             && shortcuts.loop_outlasts_run
             && shortcuts.is_empty()
-            && trial.ending() == Ending::Valid
+            && shortcuts.saved_messages > CHEAP_LOOP
+            && trial.judgement.reasons.len() == 1
             && trial.judgement.caveats.is_empty()
             && (self.missed_targets)(&trial).is_empty();
 

@@ -228,9 +228,11 @@ fn weigh(kind: Kind, answers: &Answers, rules: Rules, is_stuck: bool) -> Weight 
         | Kind::FailedCheck => Weight::Invalid,
         // Another run of the search may have states.
         Kind::IdleInvariant if rules.role == Role::Search => Weight::Inconclusive,
-        Kind::CutShort | Kind::RefusedStart | Kind::IdleInvariant | Kind::Unreadable => {
-            Weight::Unknown
-        }
+        Kind::CutShort
+        | Kind::RefusedStart
+        | Kind::IdleInvariant
+        | Kind::Unreadable
+        | Kind::DelayedLoop => Weight::Unknown,
         Kind::NodeError => match rules.errors {
             ErrorRule::Fail => Weight::Invalid,
             ErrorRule::Warn => Weight::Caveat,

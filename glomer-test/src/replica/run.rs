@@ -103,10 +103,12 @@ impl Test {
         let is_deadline = self
             .whole_case()
             .is_ok_and(|(case, _)| case.recovery_time.is_some());
+        let user_checks = self.user_checks.clone();
         let mut test = self
             .always(no_failure::<R, E>)
             .eventually(move |nodes| all_agree::<R, E>(nodes, is_deadline));
         test.invariants.extend(of_user);
+        test.user_checks = user_checks;
         test.run_each(&|| Box::new(Nodes(Rc::new(RefCell::new(Replicas::<R, E>::new())))))
     }
 }

@@ -7,6 +7,7 @@ pub mod failed_operations;
 pub mod failure;
 pub mod keep;
 pub mod results;
+mod scheduled;
 pub mod summary;
 
 use std::ops::Deref;

@@ -12,6 +12,7 @@ use glomer_engine::internal::engine::Hits;
 use glomer_engine::internal::engine::impact::{Awaited, AwaitedStep, FaultUse};
 
 use super::coverage::Coverage;
+use super::scheduled::{self, Scheduled};
 use crate::case::rules::{ErrorRule, Role};
 use crate::checks::finding::{Identity, Kind};
 use crate::explanation::without_backtraces;
@@ -56,6 +57,8 @@ pub struct Summary {
     faults: BTreeMap<String, FaultUse>,
     /// The steps for which the kills of a schedule waited, each with whether it came in some run.
     awaited_steps: Vec<AwaitedStep>,
+    scheduled: Scheduled,
+    wrote_to_disk: bool,
     /// The faults from which the seeds draw.
     offered: Vec<String>,
     /// The faults that the user asked for only through a set.
@@ -185,6 +188,8 @@ impl Summary {
         self.nodes_talked |= report.run.impact.nodes_talked;
         self.spared_services |= report.run.impact.spared_services;
 
+        self.wrote_to_disk |= run.impact.wrote_to_disk;
+        self.scheduled.add(report);
         self.note_set(&report.plan.faults);
         for fault in &run.impact.faults {
             let all = self.faults.entry(fault.name.clone());
@@ -319,12 +324,25 @@ impl Summary {
 
     /// Returns the verdict on all runs, and why the search fails if none of its runs did.
     pub fn verdict(&self) -> (Ending, Option<Shortfall>) {
-        let untested = self.is_whole_search().then(|| self.untested());
-        self.tally.judge(untested.flatten())
+        self.tally.judge(self.untested())
     }
 
     /// Returns a fault or the cases that the user asked for, if no run had them.
     fn untested(&self) -> Option<Shortfall> {
+        if self.total() > 1
+            && let Some(unmet) = self.scheduled.unmet()
+        {
+            let text = format!(
+                "in all {} runs, {unmet}; {}",
+                self.total(),
+                scheduled::ADVICE
+            );
+            return Some(Shortfall::IdleFault(text));
+        }
+        if !self.is_whole_search() {
+            return None;
+        }
+
         let mut idle = self.idle_faults();
         if let Some(fault) = idle.find(|fault| !self.of_set.contains(&fault.name)) {
             return Some(Shortfall::IdleFault(idle_with_advice(fault)));
@@ -412,10 +430,7 @@ impl Summary {
         if let Some(needless) = self.needless_faults() {
             let _ = write!(line, "; {needless}");
         }
-        let idle = self
-            .faults
-            .values()
-            .filter(|fault| !fault.struck && !self.is_needless(fault));
+        let idle = self.faults.values().filter(|fault| self.is_idle(fault));
         let idle = idle.filter(|fault| self.of_set.contains(&fault.name));
         let idle: Vec<String> = idle.map(|fault| format!("`{}`", fault.name)).collect();
         if !idle.is_empty() && self.role != Role::Replay {
@@ -456,6 +471,11 @@ impl Summary {
         )
     }
 
+    fn is_idle(&self, fault: &FaultUse) -> bool {
+        let had_nothing_to_lose = fault.cuts_power && !self.wrote_to_disk;
+        had_nothing_to_lose || !fault.struck && !self.is_needless(fault)
+    }
+
     fn is_needless(&self, fault: &FaultUse) -> bool {
         // A user who aims a fault at a node or a message type expects messages.
         let is_aimed = fault.is_aimed || fault.awaits == Some(Awaited::OneMessage);
@@ -465,16 +485,20 @@ impl Summary {
     /// Returns the warnings about the search as a whole: many runs were inconclusive, or a fault
     /// did nothing.
     pub fn warnings(&self) -> Vec<String> {
-        let (_, shortfall) = self.verdict();
+        let (ending, shortfall) = self.verdict();
         let idle = self.idle_faults().map(idle_with_advice);
         let idle = idle.filter(|text| shortfall != Some(Shortfall::IdleFault(text.clone())));
         let missed = self.missed_crash_point().map(|missed| {
             missed + "; unless your fix has removed that call or message, search again for a new schedule"
         });
+        let unmet = match (self.scheduled.unmet(), ending) {
+            (Some(unmet), Ending::Valid) => Some(format!("{unmet}; {}", scheduled::ADVICE)),
+            _ => None,
+        };
         let all = self
             .many_inconclusive()
             .into_iter()
-            .chain(missed)
+            .chain(missed.or(unmet))
             .chain(idle);
         all.chain(self.coverage.unknown_optional()).collect()
     }
@@ -503,7 +527,7 @@ impl Summary {
         self.faults
             .values()
             .filter(is_asked_for)
-            .filter(|fault| !fault.struck && !self.is_needless(fault))
+            .filter(|fault| self.is_idle(fault))
     }
 
     fn many_inconclusive(&self) -> Option<String> {
@@ -630,8 +654,9 @@ impl Summary {
                 self.total()
             ));
         }
+        let unmet = self.scheduled.unmet().map(str::to_owned);
         if stuck.is_none()
-            && let Some(missed) = self.missed_crash_point()
+            && let Some(missed) = self.missed_crash_point().or(unmet)
         {
             return Some(missed);
         }
@@ -678,6 +703,7 @@ fn idle(fault: &FaultUse) -> String {
     match fault.began {
         // The crash of all nodes after the probes may still have been a power loss.
         Some(0) => format!("the fault `{}` never began in the load phase", fault.name),
+        _ if fault.struck => format!("the fault `{}` had nothing to lose", fault.name),
         _ => format!("the fault `{}` had no effect", fault.name),
     }
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use glomer_checkers_core::checker::ConsistencyModel;
-use glomer_engine::faults::schedule::Schedule;
+use glomer_engine::faults::schedule::{Schedule, TestCheck};
 use glomer_engine::faults::{Faults, LinkKind};
 use glomer_engine::internal::AnyWorkload;
 use glomer_engine::workloads::{Topology, Workload};
@@ -43,7 +43,7 @@ impl Test {
             shrink_limit: USUAL_LIMIT,
             checks: Vec::new(),
             invariants: Vec::new(),
-            has_always: false,
+            user_checks: Vec::new(),
             deviations: None,
             replaced: Vec::new(),
         }
@@ -300,7 +300,7 @@ impl Test {
         mut self,
         check: impl Fn(&mut M, &Turn<'_, S>) + Send + Sync + 'static,
     ) -> Test {
-        self.has_always = true;
+        self.user_checks.push(TestCheck::Always);
         let check = Arc::new(check);
         self.invariants.push(Arc::new(move || {
             let check = Arc::clone(&check);
@@ -313,6 +313,7 @@ impl Test {
     /// wrong.
     #[doc(alias = "check")]
     pub fn judge(mut self, judge: impl Fn(&Tested) + Send + Sync + 'static) -> Test {
+        self.user_checks.push(TestCheck::Judge);
         self.checks.push(Arc::new(judge));
         self
     }

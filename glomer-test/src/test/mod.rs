@@ -20,6 +20,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use glomer_engine::faults::schedule::TestCheck;
 use glomer_engine::internal::AnyWorkload;
 use glomer_runtime::sim::Invariant;
 
@@ -94,8 +95,8 @@ pub struct Test {
     shrink_limit: Duration,
     checks: Vec<RunCheck>,
     pub(crate) invariants: Vec<NewInvariant>,
-    /// Whether one of the invariants must hold after each turn.
-    has_always: bool,
+    /// The kinds of checks that the user has added.
+    pub(crate) user_checks: Vec<TestCheck>,
     /// Maximum number of deviations in a run, if the test tries all runs.
     deviations: Option<usize>,
     /// Warnings about settings that a later call replaced.

@@ -6,6 +6,7 @@ use std::{env, io, thread};
 
 use glomer_engine::faults::MessageChange;
 use glomer_engine::faults::plan::Plan;
+use glomer_engine::faults::schedule::TestCheck;
 use glomer_engine::internal::drivers::node_records::NodeRecords;
 use glomer_engine::internal::drivers::{Run, in_process};
 use glomer_runtime::internal::{StateBudget, state_budget};
@@ -92,6 +93,7 @@ impl Nodes for InProcess<'_> {
             run
         });
         run.schedule.settings = case.schedule_settings(&plan);
+        run.schedule.failed_check = failed_check(&run);
         if self
             .test
             .case
@@ -177,8 +179,21 @@ impl Test {
         let mut trial = tested.into_report().inquiry.trial;
         let probes = trial.run.history.0.drain(main_phase_len..);
         trial.run.epilogue.history.0.extend(probes);
+        // A judge also sees a run that has failed already, and may only object to that failure.
+        if !failed.is_empty() && !trial.has_failed() {
+            trial.run.schedule.failed_check = Some(TestCheck::Judge);
+        }
         trial.with_findings(failed)
     }
+}
+
+/// Returns the user's check of the states that a run has failed. The checks of replicas are Glomer's own.
+fn failed_check(run: &Run) -> Option<TestCheck> {
+    if run.explains_itself() {
+        return None;
+    }
+    let always = run.violation.as_ref().map(|_| TestCheck::Always);
+    always.or(run.unsettled.as_ref().map(|_| TestCheck::Eventually))
 }
 
 pub(super) fn cores() -> usize {

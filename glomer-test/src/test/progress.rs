@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use glomer_checkers_core::checker::Availability;
+use glomer_engine::faults::schedule::TestCheck;
 use glomer_runtime::sim::{CheckedState, Invariant};
 
 use super::Test;
@@ -76,6 +77,7 @@ impl Test {
         check: impl Fn(&BTreeMap<&str, &S>) + Send + Sync + 'static,
     ) -> Test {
         let check = Arc::new(check);
+        self.user_checks.push(TestCheck::Eventually);
         self.case.calms_down = true;
         self.invariants.push(Arc::new(move || {
             let check = Arc::clone(&check);

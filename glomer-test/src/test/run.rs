@@ -146,7 +146,7 @@ impl Test {
                 &self.case,
                 &self.workload,
                 schedule,
-                self.has_always,
+                &self.user_checks,
                 Style::Calls,
             )?;
             (case, warnings) = (replay.case, replay.warnings);

@@ -27,6 +27,18 @@ const OWNER_ACCESS: u32 = 0o700;
 pub(crate) struct TempFolder(pub(crate) TempDir);
 
 impl TempFolder {
+    pub(super) fn new() -> io::Result<TempFolder> {
+        TempDir::with_prefix("glomer-nodes-")
+            .map(TempFolder)
+            .map_err(|error| {
+                let text = format!(
+                    "cannot create a directory for the nodes in {}: {error}; set TMPDIR to a writable directory",
+                    std::env::temp_dir().display()
+                );
+                io::Error::new(error.kind(), text)
+            })
+    }
+
     pub(crate) fn path(&self) -> &Path {
         self.0.path()
     }

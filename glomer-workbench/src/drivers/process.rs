@@ -9,7 +9,6 @@ use std::sync::OnceLock;
 use std::time::Duration;
 use std::{fmt, thread};
 
-use glomer_engine::internal::engine::problem::directory;
 use memchr::{memchr, memchr_iter};
 use mio::unix::pipe::{Receiver, Sender};
 use mio::{Interest, Registry, Token};
@@ -17,9 +16,7 @@ use nix::errno::Errno;
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
 use rustix::io::ioctl_fionread;
-use tempfile::TempDir;
 
-use super::folders::TempFolder;
 use super::{open_files, reaper};
 #[cfg(target_os = "linux")]
 use nix::sched::{CpuSet, sched_getaffinity, sched_setaffinity};
@@ -39,29 +36,18 @@ pub struct Launch {
 }
 
 impl Launch {
-    /// Returns the command that starts a node in a directory, with a folder as its disk.
-    pub(crate) fn command(&self, directory: &Path, disk: &Path) -> Command {
+    /// Returns the command that starts a node in its disk folder. Faults then also affect the files that it
+    /// opens by relative paths, and no other node sees them.
+    pub(crate) fn command(&self, disk: &Path) -> Command {
         let mut command = Command::new(&self.program);
-        command.args(&self.args).current_dir(directory);
+        command.args(&self.args).current_dir(disk);
         command
             .env("GLOMER_DISK", disk)
+            .env("PWD", disk)
             // All nodes are on the network from the start.
             .env("GLOMER_PEERS", "ready");
         command
     }
-}
-
-/// Creates an empty current directory for nodes, so that they find no file of another run. All such paths have
-/// the same length, on which addresses in memory may depend.
-pub(super) fn empty_directory() -> io::Result<TempFolder> {
-    let created = TempDir::with_prefix_in("glomer-nodes-", directory());
-    created.map(TempFolder).map_err(|error| {
-        let text = format!(
-            "cannot create a directory for the nodes in {}: {error}; set TMPDIR to a writable directory",
-            directory().display()
-        );
-        io::Error::new(error.kind(), text)
-    })
 }
 
 /// The state of a node's output after a read.
@@ -124,17 +110,7 @@ impl NodeProcess {
     /// # Errors
     /// If the program cannot be started.
     pub fn spawn(launch: &Launch, disk: &Path, log: File) -> io::Result<NodeProcess> {
-        NodeProcess::spawn_in(launch, &directory(), disk, log)
-    }
-
-    /// Starts a node like [`spawn`](NodeProcess::spawn), with another current directory.
-    pub(super) fn spawn_in(
-        launch: &Launch,
-        directory: &Path,
-        disk: &Path,
-        log: File,
-    ) -> io::Result<NodeProcess> {
-        NodeProcess::spawn_command(launch, launch.command(directory, disk), log)
+        NodeProcess::spawn_command(launch, launch.command(disk), log)
     }
 
     /// Starts a node like [`spawn`](NodeProcess::spawn), and tells it that its disk needs no syncs.
@@ -143,7 +119,7 @@ impl NodeProcess {
         disk: &Path,
         log: File,
     ) -> io::Result<NodeProcess> {
-        let mut command = launch.command(&directory(), disk);
+        let mut command = launch.command(disk);
         command.env("GLOMER_UNSYNCED_DISK", disk);
         NodeProcess::spawn_command(launch, command, log)
     }
@@ -407,10 +383,6 @@ pub(super) fn explained(program: &Path, error: io::Error) -> io::Error {
         Some(Errno::ENOEXEC) => format!(
             "the system cannot run {program} ({error}); if it is a script, its first line must \
              name its interpreter, as in #!/usr/bin/env python3"
-        ),
-        Some(Errno::ENOENT) if !directory().is_dir() => format!(
-            "nodes run in {}, which does not exist; set TMPDIR to an existing directory",
-            directory().display()
         ),
         Some(Errno::ENOENT) => format!(
             "the interpreter of {program} does not exist; the first line of a script names it, as in \

@@ -102,7 +102,7 @@ fn a_run_prints_its_results_and_stores_all_files() {
     let options = json!([["time-limit", "1 s"], ["rate", "20 per s"]]);
     assert_eq!(listed["options"], options);
 
-    for (file, version) in [("results.json", 1), ("run.json", 1), ("schedule.json", 13)] {
+    for (file, version) in [("results.json", 1), ("run.json", 1), ("schedule.json", 14)] {
         let kept = read(&dir.join(file));
         let begin: String = kept.split_whitespace().take(3).collect();
         assert_eq!(begin, format!("{{\"version\":{version},"), "{file}");
@@ -627,29 +627,9 @@ fn the_error_of_a_node_without_its_file_names_the_working_directory() {
     let sandbox = with_node();
     let node = NODE.replace("while read", "cat settings >&2 || exit 4\nwhile read");
     sandbox.write("node.sh", node);
-    fs::create_dir(sandbox.path("tmp")).unwrap();
-    let in_tmp = || {
-        let mut glomer = sandbox.command("test -w echo --bin node.sh --time-limit 1");
-        glomer.env("TMPDIR", sandbox.path("tmp")).output().unwrap()
-    };
-    let output = in_tmp();
-    assert_eq!(output.status.code(), Some(255));
-    let sandbox_named = format!("Nodes run in {}", sandbox.path("tmp").display());
-    assert!(
-        stderr(&output).contains(&sandbox_named),
-        "{}",
-        stderr(&output)
-    );
-    sandbox.write("tmp/settings", "");
-    assert_eq!(in_tmp().status.code(), Some(0));
-
-    fs::remove_dir_all(sandbox.path("tmp")).unwrap();
-    let output = in_tmp();
-    assert!(
-        stderr(&output).contains("set TMPDIR"),
-        "{}",
-        stderr(&output)
-    );
+    sandbox.write("settings", "");
+    let test = "test -w echo --bin node.sh --time-limit 1";
+    sandbox.expect(test, 255, "starts in its own empty disk folder");
 }
 
 #[test]

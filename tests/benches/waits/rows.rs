@@ -105,7 +105,7 @@ pub(crate) const ROWS: &[Row] = &[
     Row::new(
         "`glomer challenge`",
         "3b in Python, with a loop around a cycle",
-        r#""$glomer" challenge 3b --clock virtual --seed 7 --bin "$nodes/loops.py" -- ring"#,
+        r#""$glomer" challenge 3b --clock virtual --seed 7 --bin "$nodes/loops.py" -- ring || [ $? = 2 ]"#,
     ),
     Row::new(
         "`glomer challenge`",

@@ -1,4 +1,4 @@
-//! Endless message loops take little time, and the shortcuts behind that change no verdict.
+//! Endless message loops take little time, and the shortcuts behind that make no run valid.
 
 use std::io;
 use std::time::Duration;
@@ -14,6 +14,7 @@ use glomer_test::internal::case::Case;
 use glomer_test::internal::inquiry::{Hosting, Lab, Nodes, Purpose};
 use glomer_test::internal::judge::Trial;
 use glomer_test::internal::judge::recording::{Logs, Recording};
+use glomer_test::verdict::Validity;
 use glomer_test::workloads::Echo as Echoes;
 use glomer_test_support::{Sandbox, with_clock_protocol};
 
@@ -102,7 +103,10 @@ fn the_delay_hides_no_storm() {
     assert!(matches!(kind, Some(ProblemKind::Storm { .. })), "{kind:?}");
 }
 
-struct Circling(Flaw);
+struct Circling {
+    tokens: u64,
+    flaw: Flaw,
+}
 
 impl Nodes for Circling {
     fn hosting(&self, _: &Trial) -> Hosting {
@@ -111,7 +115,7 @@ impl Nodes for Circling {
 
     fn run(&self, _: &Case, plan: Plan, _: Purpose<'_>) -> io::Result<Recording> {
         Ok(Recording {
-            run: in_process::run(plan.clone(), ms(2), |_| program(5, self.0)),
+            run: in_process::run(plan.clone(), ms(2), |_| program(self.tokens, self.flaw)),
             plan,
             logs: Logs::default(),
             took: Duration::ZERO,
@@ -121,17 +125,32 @@ impl Nodes for Circling {
 }
 
 #[test]
-fn a_run_with_the_delay_counts_only_if_it_is_valid_without_a_timeout() {
-    for flaw in [Flaw::None, Flaw::WrongReply, Flaw::NoReply] {
-        let nodes = Circling(flaw);
-        let [fast, reported] = [false, true].map(|delays| {
+fn a_run_keeps_the_delay_only_if_a_costly_loop_is_its_only_flaw_and_is_then_unknown() {
+    for (tokens, flaw, keeps_delay) in [
+        (25, Flaw::None, true),
+        (5, Flaw::None, false),
+        (5, Flaw::WrongReply, false),
+        (5, Flaw::NoReply, false),
+    ] {
+        let nodes = Circling { tokens, flaw };
+        let run = |delays| {
             let plan = plan(ms(100), delays);
-            let trial = Lab::new(&nodes).run(Case::default(), plan, Purpose::Page);
-            trial.unwrap()
-        });
-        assert_eq!(reported.validity(), fast.validity(), "{flaw:?}");
-        let is_same_run = reported.run.journal.events() == fast.run.journal.events();
-        assert_eq!(is_same_run, flaw != Flaw::None, "{flaw:?}");
+            Lab::new(&nodes)
+                .run(Case::default(), plan, Purpose::Page)
+                .unwrap()
+        };
+        let reported = run(true);
+        if keeps_delay {
+            assert_eq!(reported.validity(), Validity::Unknown);
+            assert!(reported.has_failed());
+        } else {
+            let fast = run(false);
+            assert_eq!(reported.validity(), fast.validity(), "{flaw:?}");
+            assert!(
+                reported.run.journal.events() == fast.run.journal.events(),
+                "{flaw:?}"
+            );
+        }
     }
 }
 
@@ -140,16 +159,17 @@ mod slow {
 
     #[test]
     #[ignore = "slow"]
-    fn a_challenge_delays_a_loop_around_a_cycle_and_says_so() {
+    fn a_loop_around_a_cycle_makes_a_challenge_unknown() {
         let sandbox = Sandbox::new(GLOMER);
         sandbox.script(&with_clock_protocol(include_str!("../../nodes/loops.py")));
         let (code, text) =
             sandbox.glomer("challenge 3b --clock virtual --seed 1 --bin node.py -- ring");
-        assert_eq!(code, Some(0), "{text}");
+        assert_eq!(code, Some(2), "{text}");
         assert!(
-            text.contains("Glomer delayed the message loop") && text.contains("still loops"),
+            text.contains("loops without end") && text.contains("not done yet"),
             "{text}"
         );
+        sandbox.expect("explain store/latest", 2, "loops without end");
         let messages = sandbox.results()["net"]["all"]["msg-count"].as_u64();
         assert!(messages.unwrap() < 150_000, "{messages:?}");
     }

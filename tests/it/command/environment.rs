@@ -73,7 +73,7 @@ fn a_node_that_misses_a_relative_path_gets_its_directory() {
     sandbox.write("settings", "");
     let (code, printed) = test(&sandbox, r#"open("settings")"#, "");
     assert_eq!(code, Some(255), "{printed}");
-    for part in ["FileNotFoundError", "empty directory"] {
+    for part in ["FileNotFoundError", "empty disk folder"] {
         assert!(printed.contains(part), "{part}: {printed}");
     }
 }

@@ -130,7 +130,10 @@ fn advice_on_nondeterminism_fits_any_language() {
             &["Everything looks good!"],
         );
         let text = run_counter(&sandbox, "log(os.getcwd())", &traced, 0);
-        assert_has(&text, &["the name of the working directory"]);
+        assert_has(&text, &["Everything looks good!"]);
+        let outside = "file = open(__file__ + '.starts', 'a'); log(file.tell()); file.write('x'); file.close()";
+        let text = run_counter(&sandbox, outside, &traced, 0);
+        assert_has(&text, &["files outside of the run"]);
     }
 }
 

@@ -316,21 +316,14 @@ fn a_glomer_node_syncs_its_real_store_under_the_fault() {
 }
 
 #[test]
-fn a_power_loss_warns_of_nodes_without_files() {
+fn a_power_loss_drops_the_unsynced_files_of_the_working_directory() {
     if !has_tracer() {
         return;
     }
     let sandbox = sandbox(&STORES.replace(r#"os.environ["GLOMER_DISK"]"#, r#"".""#));
-    let (code, text) = replay(
-        &sandbox,
-        0,
-        final_crash("[:after-probes :power-loss]"),
-        "never-syncs",
-    );
-    assert!(
-        code == Some(0) && text.contains("no node wrote to a file in its disk folder"),
-        "{text}"
-    );
+    let crash = final_crash("[:after-probes :power-loss]");
+    let (code, text) = replay(&sandbox, 0, crash, "never-syncs");
+    assert_eq!(code, Some(1), "{text}");
 }
 
 #[test]

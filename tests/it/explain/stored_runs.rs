@@ -367,8 +367,9 @@ fn a_schedule_from_the_code_of_a_test_keeps_its_delays() {
     let tests = test.shrink(secs(0)).run::<Flood>();
     let tested = tests.refused().unwrap();
     let sandbox = Sandbox::new(GLOMER);
-    let schedule = tested.run.schedule.to_json().unwrap();
-    sandbox.write("schedule.json", schedule);
+    let mut schedule = tested.run.schedule.clone();
+    schedule.failed_check = None;
+    sandbox.write("schedule.json", schedule.to_json().unwrap());
     sandbox.test(Path::new(bin("flood")), "--schedule schedule.json");
 
     assert!(sandbox.kept("results.edn").contains(delay));

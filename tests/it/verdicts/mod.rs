@@ -7,6 +7,7 @@ mod probes;
 mod shortcuts;
 mod table;
 mod timeouts;
+mod untested;
 
 use glomer_test_support::{Sandbox, in_one_line, with_clock_protocol};
 

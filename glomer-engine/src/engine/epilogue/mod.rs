@@ -67,7 +67,7 @@ pub struct Epilogue {
     #[doc(hidden)]
     pub loops: Vec<Loop>,
     /// The shortcuts of the whole run, which may be why a node is late or stuck.
-    #[serde(skip_serializing_if = "Shortcuts::is_empty")]
+    #[serde(skip_serializing_if = "Shortcuts::is_default")]
     #[doc(hidden)]
     pub shortcuts: Shortcuts,
     /// Whether `--eventually` did not run, because the last state of a node is not JSON.

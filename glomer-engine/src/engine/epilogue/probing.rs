@@ -91,7 +91,7 @@ impl Probing {
     ) -> Probing {
         let patience = PATIENCE + plan.given_recovery_time().unwrap_or_default();
         let duration = match step {
-            Step::Settle => plan.recovery_time,
+            Step::Settle | Step::Outlast { .. } => plan.recovery_time,
             Step::PowerOff => DOWNTIME,
             _ => patience,
         };
@@ -140,7 +140,10 @@ impl Probing {
     }
 
     pub(crate) fn renew_deadline(&mut self, now: Duration) {
-        if !matches!(self.step, Step::Settle | Step::PowerOff) {
+        if !matches!(
+            self.step,
+            Step::Settle | Step::Outlast { .. } | Step::PowerOff
+        ) {
             self.deadline = self.deadline.max(now + self.patience);
         }
     }

@@ -21,6 +21,8 @@ pub(crate) enum Step {
     /// One node is cut off, and the others perform the probes. They need not see each other's writes,
     /// because the lost node may be their hub.
     Failover { lost: usize, round: usize },
+    /// The node stays cut off for the recovery time, so that a lease which it has granted runs out. That round follows.
+    Outlast { lost: usize, round: usize },
     /// The network heals after a failed failover, and all nodes try the same again.
     Control,
     /// All nodes perform the probes after a failover or the crash of all nodes.
@@ -41,7 +43,10 @@ impl Step {
 
     /// Returns whether the step only waits for its deadline.
     pub(crate) fn waits(self) -> bool {
-        matches!(self, Step::AwaitReplies | Step::Settle | Step::PowerOff)
+        matches!(
+            self,
+            Step::AwaitReplies | Step::Settle | Step::Outlast { .. } | Step::PowerOff
+        )
     }
 
     /// Describes the step for the progress line.

@@ -22,7 +22,7 @@
 //! - Credit depends on a fault's [`Effect`]s and not on its name, so it works for custom faults.
 //! - Every matching trap is credited, and credit is never withdrawn.
 
-use std::collections::HashSet;
+use std::collections::{BTreeMap, HashSet};
 use std::time::Duration;
 
 use glomer_runtime::sim::{Address, DiskUse, Dropped, Health, Held, Network, Role};
@@ -51,6 +51,18 @@ pub struct Impact {
     /// The steps for which the kills of a replay waited, in order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub awaited_steps: Vec<AwaitedStep>,
+    /// The single messages that effects waited for, such as "`vote` from n0 to n1", each with whether it came.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub awaited_messages: BTreeMap<String, bool>,
+    /// The options that had a given value, each with whether a node offered it.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub awaited_options: BTreeMap<String, bool>,
+    /// Whether a change of a numbered message had no effect.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_idle_change: bool,
+    /// Whether a node changed its disk. Only a driver that can drop unsynced writes knows that.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub wrote_to_disk: bool,
     /// The active traps. They move to `past` when their effect ends.
     #[serde(skip)]
     set: Vec<Trap>,
@@ -85,6 +97,9 @@ pub struct FaultUse {
     pub is_aimed: bool,
     /// What the effects of the fault wait for; `None` if it had none.
     pub awaits: Option<Awaited>,
+    /// Whether it drops unsynced writes. That is no more than a kill, unless a node [writes](Impact::wrote_to_disk).
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub cuts_power: bool,
 }
 
 /// What a fault needs in order to take effect.
@@ -115,6 +130,7 @@ impl FaultUse {
             struck: false,
             is_aimed,
             awaits: None,
+            cuts_power: false,
         }
     }
 
@@ -122,6 +138,7 @@ impl FaultUse {
     pub fn add(&mut self, other: &FaultUse) {
         self.began = self.began.zip(other.began).map(|(all, more)| all + more);
         self.struck |= other.struck;
+        self.cuts_power |= other.cuts_power;
         // Runs come in any order.
         self.awaits = self.awaits.max(other.awaits);
     }
@@ -140,6 +157,10 @@ impl FaultUse {
 
     /// Returns why a fault that began had no effect.
     pub fn why_idle(&self) -> &'static str {
+        if self.cuts_power && self.struck {
+            return "no node wrote to its disk folder, so it was only a kill; keep data in the working directory or \
+                    in `cx.disk()`, or name the fault `kill` instead";
+        }
         match self.awaits {
             _ if self.is_aimed && self.awaits_messages() => {
                 "it met no message between its node and the others"
@@ -179,8 +200,12 @@ enum TrapKind {
     Latency,
     Slow,
     TailLatency,
-    /// The handling of one message, and whether it only delays the message.
-    One(Held, bool),
+    One {
+        handling: Held,
+        only_delays: bool,
+        /// Its key in [`Impact::awaited_messages`].
+        message: String,
+    },
     Disk(usize, Health),
     SlowDisk(usize),
 }
@@ -192,7 +217,7 @@ impl TrapKind {
             TrapKind::Duplicate | TrapKind::LateCopy => Awaited::Copy,
             TrapKind::Hold(_) | TrapKind::Latency | TrapKind::Slow => Awaited::Delay,
             TrapKind::TailLatency => Awaited::Delay,
-            TrapKind::One(..) => Awaited::OneMessage,
+            TrapKind::One { .. } => Awaited::OneMessage,
             TrapKind::Disk(_, Health::Lying) => Awaited::Crash,
             TrapKind::Disk(..) | TrapKind::SlowDisk(_) => Awaited::Write,
         }
@@ -269,6 +294,9 @@ impl Impact {
         let mut is_credited = false;
         for trap in self.set.iter().filter(|trap| is_hit(&trap.kind)) {
             self.faults[trap.fault].struck = true;
+            if let TrapKind::One { message, .. } = &trap.kind {
+                self.awaited_messages.insert(message.clone(), true);
+            }
             is_credited = true;
         }
         is_credited
@@ -292,6 +320,7 @@ impl Impact {
     /// Credits the faults of disks, after the run. `usual` is the mean latency of a disk without a fault.
     pub fn count_disks(&mut self, disks: &[DiskUse], usual: Duration) {
         self.syncs = disks.iter().map(|disk| disk.syncs).sum();
+        self.wrote_to_disk |= self.syncs > 0;
         self.credit_later(|trap| match trap.kind {
             TrapKind::Disk(node, Health::Lying) => disks[node].crashes_after_lies > 0,
             TrapKind::Disk(node, _) => disks[node].failures > 0,
@@ -346,12 +375,20 @@ impl Impact {
                 };
                 return self.end(time, is_healed);
             }
-            Effect::DropNext(..) => last.map(|held| TrapKind::One(held, false)),
-            Effect::DelayNext(..) | Effect::HoldNext(..) => {
-                last.map(|held| TrapKind::One(held, true))
+            Effect::DropNext(from, to, ref kind)
+            | Effect::DelayNext(from, to, ref kind, _)
+            | Effect::HoldNext(from, to, ref kind) => {
+                let nodes = &plan.setting.nodes;
+                let message = format!("`{kind}` from {} to {}", nodes[from], nodes[to]);
+                self.awaited_messages.entry(message.clone()).or_default();
+                last.map(|handling| TrapKind::One {
+                    handling,
+                    only_delays: !matches!(effect, Effect::DropNext(..)),
+                    message,
+                })
             }
             Effect::Release => {
-                return self.end(time, |trap| matches!(trap.kind, TrapKind::One(..)));
+                return self.end(time, |trap| matches!(trap.kind, TrapKind::One { .. }));
             }
             Effect::DiskHealth(node, health) => {
                 self.end(
@@ -366,6 +403,7 @@ impl Impact {
             }
             Effect::Kill(_) | Effect::PowerLoss(_) | Effect::Wipe(_) | Effect::Pause(_) => {
                 self.faults[fault].awaits.get_or_insert(Awaited::Node);
+                self.faults[fault].cuts_power |= matches!(effect, Effect::PowerLoss(_));
                 self.faults[fault].struck |= has_hit;
                 None
             }
@@ -410,14 +448,22 @@ impl Impact {
                     TrapKind::Latency | TrapKind::Slow => true,
                     TrapKind::TailLatency => got.is_late,
                     TrapKind::Hold(links) => got.is_held && has_link(links, src, dest),
-                    TrapKind::One(held, true) => got.arranged == Some(*held),
+                    TrapKind::One {
+                        handling,
+                        only_delays: true,
+                        ..
+                    } => got.arranged == Some(*handling),
                     _ => false,
                 });
                 self.credit(|kind| match kind {
                     TrapKind::Loss => got.is_lost,
                     TrapKind::Duplicate => got.is_duplicated,
                     TrapKind::LateCopy => got.is_copied,
-                    TrapKind::One(held, false) => got.arranged == Some(*held),
+                    TrapKind::One {
+                        handling,
+                        only_delays: false,
+                        ..
+                    } => got.arranged == Some(*handling),
                     _ => false,
                 });
                 hits.delayed += u64::from(is_delayed);

@@ -1,19 +1,12 @@
 //! Problems that end a run, and their explanations.
 
 use std::fmt;
-use std::path::PathBuf;
 use std::time::Duration;
 
 use glomer_checkers_core::edn::Edn;
 
 use crate::engine::net::wire::LineError;
 use crate::workloads::text::excerpt;
-
-/// Returns the current directory of processes in real time: the temporary directory, as under
-/// Maelstrom. In virtual time, each run has an empty directory in it.
-pub fn directory() -> PathBuf {
-    std::env::temp_dir()
-}
 
 /// A problem that ends a run: a node broke the protocol, or the run cannot continue.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -625,11 +618,9 @@ impl Problem {
 
     fn advice(&self) -> Option<String> {
         if self.is_before_start() {
-            return Some(format!(
-                "It had not replied to `init`. Nodes run in {}, as under Maelstrom, or in an empty \
-                 directory there.",
-                directory().display()
-            ));
+            let advice = "It had not replied to `init`. Each node starts in its own empty disk folder, so paths \
+                          to other files must be absolute.";
+            return Some(advice.to_owned());
         }
         let advice = match &self.kind {
             ProblemKind::Line { .. } => Some(

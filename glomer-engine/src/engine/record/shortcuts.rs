@@ -13,15 +13,19 @@ pub struct Shortcuts {
     pub delayed_loop: bool,
     /// Whether a message loop continued at the end of the run.
     pub loop_outlasts_run: bool,
-    /// Whether the engine delayed loops that blocked no client. Such a run counts only if it is valid, so no
-    /// explanation needs this fact, and it is not stored.
-    #[serde(skip)]
+    /// Whether the engine delayed loops that blocked no client. Such a run is never valid.
     pub delayed_idle_loops: bool,
+    /// About how many messages that delay has saved.
+    pub saved_messages: u64,
     /// Whether the tracer paused a thread that polls.
     pub paused_poller: bool,
 }
 
 impl Shortcuts {
+    pub(crate) fn is_default(&self) -> bool {
+        *self == Shortcuts::default()
+    }
+
     /// Returns whether the run has taken none that may explain its result.
     pub fn is_empty(&self) -> bool {
         !self.delayed_loop && !self.paused_poller

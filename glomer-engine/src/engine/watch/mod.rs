@@ -94,6 +94,8 @@ pub(crate) struct Watch {
     count: Option<MessageCount>,
     /// The number of messages that an idle loop would send at full speed, for each delayed one.
     skipped: u64,
+    /// Their sum.
+    saved: u64,
 }
 
 impl Watch {
@@ -148,6 +150,7 @@ impl Watch {
                 count.add_delivery(now, passage.sent, passage.message.len());
                 if self.loops.is_delayed_idle(id) {
                     count.add_skipped(self.skipped, passage.message.len());
+                    self.saved += self.skipped;
                 }
             }
             _ => {}
@@ -223,6 +226,7 @@ impl Watch {
     /// Adds these delays to the shortcuts of a run that is over.
     pub(crate) fn add_shortcuts(&self, shortcuts: &mut Shortcuts) {
         self.loops.add_shortcuts(shortcuts);
+        shortcuts.saved_messages = self.saved;
     }
 
     /// Returns the loop of a node, if it is in one.

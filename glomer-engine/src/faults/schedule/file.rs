@@ -16,11 +16,14 @@ use serde_json::ser::Formatter;
 use super::check::ScheduleError;
 use super::effects::{NamedEffect, NodeIndices};
 use super::forms::{edn, integer, maybe_seconds, seconds};
-use super::{FinalCrash, Modes, Planned, PlannedFault, Schedule, migration};
+use super::{FinalCrash, Modes, Planned, PlannedFault, Schedule, TestCheck, migration};
 use crate::faults::limits::MAX_FILE_BYTES;
 use crate::version;
 
-const VERSION: u64 = 13;
+const VERSION: u64 = 14;
+
+/// The oldest version that differs from the newest only by the keys that it lacks.
+const OLDEST_ALIKE: u64 = 13;
 
 #[derive(Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
@@ -48,6 +51,8 @@ pub(super) struct ScheduleFile<'a> {
     pub(super) message_changes: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) final_crash: Option<FinalCrash>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) failed_check: Option<TestCheck>,
     pub(super) operations: Cow<'a, [Planned]>,
     pub(super) faults: Vec<FaultEntry>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -113,6 +118,7 @@ impl ScheduleFile<'_> {
                 .map(ToString::to_string)
                 .collect(),
             final_crash: schedule.final_crash,
+            failed_check: schedule.failed_check,
             operations: Cow::Borrowed(&schedule.operations),
             faults: faults.collect(),
             triggers: triggers.collect(),
@@ -138,6 +144,7 @@ impl ScheduleFile<'_> {
                 .collect(),
             choices: self.choices,
             final_crash: self.final_crash,
+            failed_check: self.failed_check,
             ..Schedule::default()
         };
         schedule.check_cluster()?;
@@ -217,7 +224,7 @@ impl Schedule {
 }
 
 fn read(text: &str, file: &Path) -> serde_json::Result<Schedule> {
-    if version::check(text, VERSION)? < VERSION {
+    if version::check(text, VERSION)? < OLDEST_ALIKE {
         return migration::read(text, file);
     }
     let file: ScheduleFile<'_> = serde_json::from_str(text)?;

@@ -27,6 +27,7 @@ pub(crate) fn claim(finding: &Finding, plan: &Plan) -> Reason {
         Finding::NoOperation => {
             Reason::new("clients performed no operation, so the run is inconclusive")
         }
+        Finding::DelayedLoop(kind) => delayed_loop(kind.as_deref()),
         Finding::Late(value) => late(value),
         Finding::DirtyWrites(writes) => dirty_writes(writes),
         Finding::TimedOut { requests, .. } => failed(requests, "timed out without a fault"),
@@ -152,6 +153,15 @@ fn failed_check(check: &FailedCheck) -> Reason {
         None => first.to_owned(),
     });
     lines.fold(reason, |reason, line| reason.because(line, []))
+}
+
+fn delayed_loop(kind: Option<&str>) -> Reason {
+    let message = kind.map_or("a message".to_owned(), |kind| format!("`{kind}`"));
+    let consequence = "Glomer delayed the loop to finish the run, so a bug that needs more of its messages stays hidden.";
+    let remedy = "End the loop. To run it at full speed, use `glomer test`.";
+    Reason::new(format!("{message} loops without end"))
+        .because(consequence, [])
+        .because(remedy, [])
 }
 
 fn late(late: &Late) -> Reason {

@@ -157,7 +157,9 @@ fn in_turn_a_request_stays_behind_the_message_that_it_waited_for_except_in_an_ol
     assert_eq!(replay(&json), (0, json.clone()));
 
     let mut older: serde_json::Value = serde_json::from_str(&json).unwrap();
-    older.as_object_mut().unwrap().remove("settings");
+    for newer in ["settings", "failed-check"] {
+        older.as_object_mut().unwrap().remove(newer);
+    }
     older["version"] = 1.into();
     let (count, again) = replay(&older.to_string());
     assert!(count > 0);

@@ -113,3 +113,17 @@ fn the_schedule_of_a_slow_sync_fails_only_if_its_run_had_a_recovery_time() {
         .assert_valid();
     run(Test::replicas().schedule(schedules.recv().unwrap())).assert_valid();
 }
+
+#[test]
+fn the_checks_of_replicas_do_not_stand_in_for_an_invariant_of_the_user() {
+    let run = |test: Test| -> Tests {
+        test.shrink(Duration::ZERO)
+            .run_replicas_with::<Growing<false, true>, _>(|rng| rng.below(1000))
+    };
+    let never =
+        |_: &mut (), _: &glomer_runtime::sim::Turn<'_, dyn std::any::Any>| panic!("as asked");
+    let failed = run(Test::replicas().always(never).seeds([0]));
+    let schedule = failed.refused().unwrap().run.schedule.clone();
+    let text = panic_of(|| run(Test::replicas().schedule(schedule)).assert_valid());
+    assert_has(&text, &["`Test::always`"]);
+}

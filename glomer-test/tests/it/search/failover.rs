@@ -134,6 +134,49 @@ mod leader {
     }
 }
 
+mod lease {
+    use super::*;
+
+    /// Serves only under a lease, which n0 renews.
+    #[derive(Debug, Default)]
+    struct Node {
+        until: Duration,
+    }
+
+    #[every("500ms")]
+    fn grant(_: &Node, cx: &Context) {
+        if cx.node_id() == "n0" {
+            cx.node_ids()
+                .iter()
+                .for_each(|node| cx.send(node, Renew {}));
+        }
+    }
+
+    #[handler("renew")]
+    fn renew(node: &mut Node, cx: &Context) {
+        node.until = cx.now() + secs(8);
+    }
+
+    #[handler("echo", reply = "echo")]
+    fn echo(node: &Node, cx: &Context, echo: String) -> Result<String, Error> {
+        if cx.now() > node.until.max(secs(1)) {
+            return Err(Error::temporarily_unavailable("no lease"));
+        }
+        Ok(echo)
+    }
+
+    #[test]
+    fn an_outage_outlasts_a_lease_that_is_shorter_than_the_recovery_time() {
+        let test = once(echoes()).require_failover();
+        let text = failure(test.clone().run::<Node>());
+        assert!(
+            text.contains("Why: the cluster cannot do without n0"),
+            "{text}"
+        );
+        test.recovery_time(secs(2)).run::<Node>().assert_valid();
+    }
+}
+
 mod hanging {
     use super::*;
 

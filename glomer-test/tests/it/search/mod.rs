@@ -27,6 +27,7 @@ mod rounds;
 mod services;
 mod slow_checker;
 mod tail_latency;
+mod wipes;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, Mutex};

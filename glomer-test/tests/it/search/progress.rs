@@ -131,6 +131,7 @@ fn a_replay_takes_the_links_and_the_progress_of_its_schedule() {
     let tests = test.judge(|_| panic!("keep the run")).shrink(secs(0));
     let tests = tests.run::<Proxy>();
     let mut schedule = tests.refused().unwrap().run.schedule.clone();
+    schedule.failed_check = None;
     schedule.settings = [("links", "tcp"), ("require-progress", "true")]
         .map(|(name, value)| (name.to_owned(), value.to_owned()))
         .into();

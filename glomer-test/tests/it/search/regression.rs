@@ -1,12 +1,12 @@
 //! A failure stays a test, even after an edit that fixes nothing.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
 
 use glomer_runtime::prelude::*;
-use glomer_runtime::sim::{Program, ms, secs};
+use glomer_runtime::sim::{Program, Turn, ms, secs};
 use glomer_test::faults::Partition;
 use glomer_test::verdict::Validity;
 use glomer_test::workloads::{Broadcast as Workload, Echo};
@@ -197,6 +197,51 @@ fn a_wrong_file_is_refused_with_its_name_and_the_cause() {
         let text = panic.downcast::<String>().unwrap();
         assert!(text.contains(path.to_str().unwrap()), "{text}");
         assert!(text.contains(cause), "{text}");
+    }
+}
+
+#[test]
+fn a_replay_without_the_check_that_failed_is_refused() {
+    let always: fn(Test) -> Test = |test| {
+        test.always(|_: &mut (), turn: &Turn<'_, Resender>| assert!(turn.state.values.len() < 2))
+    };
+    let eventually: fn(Test) -> Test = |test| {
+        test.eventually(|nodes: &BTreeMap<&str, &Resender>| assert!(nodes["n0"].values.len() < 2))
+    };
+    let judge: fn(Test) -> Test =
+        |test| test.judge(|tested| assert!(tested.run.schedule.operations.len() < 2));
+    let checks = [
+        ("always", always),
+        ("eventually", eventually),
+        ("judge", judge),
+    ];
+
+    for (name, add_check) in checks {
+        let search = Test::new(Workload::default())
+            .nodes(2)
+            .time_limit(secs(2))
+            .rate(10.0);
+        let tests = run(add_check(search), secs(1));
+        let smallest = &tests.smallest().unwrap().schedule;
+        for schedule in [smallest, &tests.refused().unwrap().run.schedule] {
+            let file = file(&schedule.to_json().unwrap());
+            for (other, add_other) in checks {
+                let replay = || run(add_other(broadcast().schedule_file(&file)), secs(1));
+                match catch_unwind(AssertUnwindSafe(replay)) {
+                    Ok(tests) => assert!(
+                        other == name && tests.refused().is_some(),
+                        "{name}, {other}"
+                    ),
+                    Err(panic) => {
+                        let text = panic.downcast::<String>().unwrap();
+                        assert!(
+                            other != name && text.contains(&format!("`Test::{name}`")),
+                            "{text}"
+                        );
+                    }
+                }
+            }
+        }
     }
 }
 

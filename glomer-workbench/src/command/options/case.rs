@@ -328,8 +328,7 @@ pub struct CaseOptions {
 
     /// Arguments for the program
     ///
-    /// Paths must be absolute, because nodes run in the temporary directory (in virtual time, in an
-    /// empty directory).
+    /// Paths must be absolute, because each node starts in its own empty disk folder.
     #[arg(last = true, value_name = "ARGS")]
     pub args: Vec<String>,
 }

@@ -144,13 +144,7 @@ fn prepare(options: &TestOptions, workloads: &Workloads) -> io::Result<(AnyWorkl
     let mut notes = Vec::<String>::new();
     if let Some(schedule) = stored.map(Arc::new) {
         let replay = case
-            .prepare_replay(
-                &given,
-                workload,
-                &schedule,
-                given.always.is_some(),
-                Style::Options,
-            )
+            .prepare_replay(&given, workload, &schedule, &[], Style::Options)
             .map_err(in_file)?;
         let recorded = replay.recorded;
         (case, notes) = (replay.case, replay.warnings);

@@ -19,9 +19,6 @@ use super::node::NodeSlot;
 /// Maximum number of undone changes in the record of a crash.
 const MAX_UNSYNCED: usize = 100;
 
-const NO_FILES: &str = "`power-loss` was no more than a kill, because no node wrote to a file in its disk folder; \
-    store data in the folder that GLOMER_DISK names";
-
 pub(super) struct Crashes {
     seed: u64,
     /// Whether traced nodes must stop after each step.
@@ -73,7 +70,7 @@ impl Crashes {
         scope: &SyncScope,
         outlet: &mut Outlet<'_>,
     ) -> io::Result<()> {
-        self.has_seen_write |= matches!(step, Step::Write { .. } | Step::Map(_));
+        self.has_seen_write |= matches!(step, Step::Map(_));
         self.update(node, |disk| disk.follow_change(step))?;
         if let Some(sync) = durable::sync(step) {
             outlet.note_change(node, sync);
@@ -83,6 +80,7 @@ impl Crashes {
             self.update(node, |disk| disk.follow_sync(step, scope))?;
         }
         if let Some(change) = durable::change(step) {
+            self.has_seen_write = true;
             outlet.note_change(node, change);
         }
         Ok(())
@@ -142,15 +140,9 @@ impl Crashes {
             .extend(crashes.map(|(node, crash)| (now, node, crash)));
     }
 
-    /// Returns a warning if the power losses had nothing to drop.
-    pub(super) fn warning(&self) -> Option<&'static str> {
-        let mut causes = self.all.iter().map(|(.., crash)| crash.cause);
-        (!self.has_seen_write && causes.any(|cause| cause == CrashCause::PowerLoss))
-            .then_some(NO_FILES)
-    }
-
     /// Adds the crashes to a run, and a caveat where a power loss had to keep everything.
     pub(super) fn finish(self, run: &mut Run) {
+        run.impact.wrote_to_disk |= self.has_seen_write;
         run.doubts.extend(self.unknown.iter().map(|what| {
             format!(
                 "a power loss kept all unsynced writes in a disk folder, because its node used {what}, and Glomer \

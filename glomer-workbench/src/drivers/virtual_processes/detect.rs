@@ -19,8 +19,9 @@ use super::node::CLOCK;
 use super::trial::{Response, Trial};
 use super::{RunControl, StateUse, run_as};
 use crate::drivers::folders;
+use crate::drivers::folders::TempFolder;
 use crate::drivers::logs::STDERR_LINES;
-use crate::drivers::process::{Launch, describe, empty_directory};
+use crate::drivers::process::{Launch, describe};
 use crate::drivers::stderr::last_lines;
 
 /// How the programs of a command get their time.
@@ -89,7 +90,7 @@ pub fn run_any(
         let _ = clock.0.set(ClockSupport::ClockProtocol);
         return Ok(run);
     };
-    let folder = empty_directory()?;
+    let folder = TempFolder::new()?;
     let trial = Trial {
         launch,
         folder: folder.path(),

@@ -45,7 +45,7 @@ use super::disks::Disks;
 use super::logs::NodeLogs;
 use super::node_names;
 use super::open_files::{OpenFiles, PER_NODE, PER_TRACED_NODE};
-use super::process::{Launch, OneCore, empty_directory};
+use super::process::{Launch, OneCore};
 use super::progress::Progress;
 use super::spool::Spool;
 
@@ -101,7 +101,6 @@ fn run_as(
         }
     });
     let disks = Disks::new(folder, &names)?;
-    let directory = empty_directory()?;
     let spool = Spool::new(folder, &plan);
     let logs = NodeLogs::new(folder, &names)?;
     // The engine uses the seed itself.
@@ -122,7 +121,6 @@ fn run_as(
         logs,
         disks,
         crashes: Crashes::new(&plan),
-        directory: directory.path(),
         slots: names
             .iter()
             .map(|name| NodeSlot::new(name.as_str(), has_slow_disks.then(|| model(name.as_str()))))
@@ -168,14 +166,13 @@ fn run_as(
         _ => None,
     };
     let origin = engine.origin().unwrap_or_default();
-    let of_crashes = nodes.crashes.warning().map(str::to_owned);
     let truncation = nodes.logs.finish(origin)?;
     if nodes.control.log_stderr
         && let Some(progress) = &nodes.control.progress
     {
         nodes.logs.show_rest(|line| progress.print_always(line))?;
     }
-    for warning in truncation.into_iter().chain(of_crashes) {
+    if let Some(warning) = truncation {
         nodes.warn(&warning);
         engine.warn(warning);
     }

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::io;
 use std::os::fd::AsFd;
-use std::path::Path;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
@@ -64,8 +63,6 @@ pub(super) struct ProcessNodes<'a> {
     pub(super) logs: NodeLogs,
     pub(super) disks: Disks,
     pub(super) crashes: Crashes,
-    /// The current directory of all nodes.
-    pub(super) directory: &'a Path,
     pub(super) notes: SearchNotes,
     pub(super) chooser: Chooser,
     pub(super) slots: Vec<NodeSlot>,
@@ -112,20 +109,17 @@ impl VirtualNodes for ProcessNodes<'_> {
         let spawned = self.logs.open(node).and_then(|log| {
             let launch = self.launch;
             let disk = self.disks.prepare(node)?;
-            let directory = self.directory;
             self.crashes.start(node, disk)?;
             let may_crash = self.crashes.are_possible;
             Ok(match self.support {
                 ClockSupport::ClockProtocol | ClockSupport::Unknown => {
-                    VirtualProcess::ClockProtocol(NodeProcess::spawn_in(
-                        launch, directory, disk, log,
-                    )?)
+                    VirtualProcess::ClockProtocol(NodeProcess::spawn(launch, disk, log)?)
                 }
                 ClockSupport::TracedProtocol => VirtualProcess::TracedProtocol(Box::new(
-                    Traced::spawn(launch, directory, disk, log, seed, may_crash)?,
+                    Traced::spawn(launch, disk, log, seed, may_crash)?,
                 )),
                 ClockSupport::None => VirtualProcess::Traced(Box::new(Traced::spawn(
-                    launch, directory, disk, log, seed, may_crash,
+                    launch, disk, log, seed, may_crash,
                 )?)),
             })
         });

@@ -65,20 +65,19 @@ pub(super) struct Traced {
 }
 
 impl Traced {
-    /// Starts a node in a directory, with a folder as its disk. Its standard error goes to `log`.
+    /// Starts a node in its disk folder. Its standard error goes to `log`.
     /// With `may_crash`, the node can be halted inside a turn.
     ///
     /// # Errors
     /// If the program cannot be started, or not in virtual time.
     pub(super) fn spawn(
         launch: &Launch,
-        directory: &Path,
         disk: &Path,
         log: File,
         seed: u64,
         may_crash: bool,
     ) -> io::Result<Traced> {
-        let command = launch.command(directory, &padded(disk));
+        let command = launch.command(&padded(disk));
         let spawned = Program::spawn_with(command, seed, Stdio::from(log));
         let mut program = spawned.map_err(|error| match error {
             Error::NotStarted { error } => explained(&launch.program, error),

@@ -49,7 +49,7 @@ impl Trial<'_> {
     /// impossible.
     pub(super) fn traced(&self, input: &str) -> io::Result<Result<Response, Error>> {
         let (mut logs, log) = self.new_log()?;
-        let command = self.launch.command(self.folder, self.folder);
+        let command = self.launch.command(self.folder);
         let mut program = match Program::spawn_with(command, 0, Stdio::from(log)) {
             Ok(program) => program,
             Err(error) => return Ok(Err(error)),
@@ -68,7 +68,7 @@ impl Trial<'_> {
     /// Runs the program until it writes a line, it ends, or the timeout of a turn has passed.
     pub(super) fn in_real_time(&self, input: &str) -> io::Result<Response> {
         let (mut logs, log) = self.new_log()?;
-        let mut process = NodeProcess::spawn_in(self.launch, self.folder, self.folder, log)?;
+        let mut process = NodeProcess::spawn(self.launch, self.folder, log)?;
         process.output().extend_from_slice(input.as_bytes());
         process.flush();
         let began = Instant::now();

@@ -37,7 +37,6 @@ use self::attributes::Attributes;
 use self::contents::Contents;
 use self::names::{Change, Id, Names, ROOT};
 use crate::drivers::folders::{self, TempFolder, WHOLE};
-use crate::drivers::process::empty_directory;
 
 /// The shares of the power losses that keep nothing and everything of what was not synced. The rest keeps a part.
 const KEEPS_NOTHING: f64 = 0.5;
@@ -132,7 +131,7 @@ impl DurableDisk {
             folder: folder.to_owned(),
             items: BTreeMap::new(),
             attributes: BTreeMap::new(),
-            copies: empty_directory()?,
+            copies: TempFolder::new()?,
             last_id: ROOT,
             next_sweep: FILES_PER_SWEEP,
             names: Names::default(),
