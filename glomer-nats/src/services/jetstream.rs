@@ -84,7 +84,7 @@ impl JetStreamLog {
             Read::AnyReplica => format!("{API}.DIRECT.GET.{name}"),
         };
         let stream = context.get_stream_no_info(&name).await;
-        watched.reported(0, &found.state);
+        watched.reported(&context, &found).await;
         Ok(JetStreamLog {
             nats,
             stream: stream.map_err(|error| error.to_string())?,
@@ -294,6 +294,9 @@ impl Log for JetStreamLog {
         let subject = format!("{}.{key}", self.subject);
         let last = self.last(&subject);
         let last = self.nats.unless_refused(&self.reads, last).await;
+        if let Some(why) = self.watched.refusal() {
+            return Err(LoadError::Unreadable(why));
+        }
         match last.map_err(|refusal| LoadError::Unreadable(no_access(&refusal)))? {
             Ok(Some(message)) => record::decode(&message).map_err(LoadError::Unreadable),
             Ok(None) => Ok(Record::absent()),
@@ -302,6 +305,9 @@ impl Log for JetStreamLog {
     }
 
     async fn append(&self, key: &str, expected: Option<u64>, record: &Record) -> Appended {
+        if let Some(why) = self.watched.refusal() {
+            return Appended::Forbidden(why);
+        }
         let (mut headers, payload) = record::encode(record);
         if let Some(sequence) = expected {
             headers.insert(
@@ -341,7 +347,9 @@ impl Log for JetStreamLog {
         match serde_json::from_slice::<Response<PublishAck>>(&answer.payload) {
             Ok(Response::Ok(ack)) => {
                 self.watched.appended(known, ack.sequence);
-                Appended::At(ack.sequence)
+                // The record is stored, but in a stream that no longer serves.
+                let loss = self.watched.loss();
+                loss.map_or(Appended::At(ack.sequence), Appended::Forbidden)
             }
             Ok(Response::Err { error }) => refusal(&error),
             Err(error) => Appended::Unknown(format!("the stream's answer cannot be read: {error}")),

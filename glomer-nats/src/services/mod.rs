@@ -38,7 +38,7 @@
 //! | `read_ok`, `write_ok`, `cas_ok`, `ts_ok` | Done, and stored by a majority of the stream's replicas. |
 //! | error 20, 22 | As with Maelstrom: the key does not exist, or has another value. As certain as `read_ok`. |
 //! | error 10, 12 | The service does not know the request, or cannot read it. Or its key or value is too long: a key may take 1 KiB of a subject, and a value must fit into the server's `max_payload` with 1 KiB to spare. |
-//! | error 11 | Not done, and it will not be: the stream could not be reached in time, has no room, holds a record of a newer version, or is closed to the user of the services. Ask again. |
+//! | error 11 | Not done, and it will not be: the stream could not be reached in time, has no room, holds a record of a newer version, or is closed to the user of the services. Ask again. Or the stream has [lost writes](#lost-writes). |
 //! | error 0 | Unknown: the append was sent, and no acknowledgement came in time. It may be done, or be done later, or never. |
 //! | error 13 | Unknown: the service failed while it handled the request. |
 //!
@@ -68,12 +68,29 @@
 //! The server's [documentation](https://docs.nats.io/nats-concepts/jetstream/streams) explains
 //! streams.
 //!
-//! The services look at their streams every 2 s, and check the position of each append. They log an
-//! error if a stream is gone or has gone back to an earlier record, with what they know to be lost. An
-//! instance notices only the loss of records that it has written or seen since it started.
-//!
 //! Without `--allow-data-loss`, the services also refuse to start on a stream that deletes values by age or when it
 //! is full, or that does not keep them on disk. They cannot see a server's `sync_interval`.
+//!
+//! # Lost writes
+//!
+//! The services look at their streams every 2 s, and check the position of each append. If a stream is gone or has
+//! gone back to an earlier record, its service logs what it knows to be lost, and answers with error 11. Otherwise, it
+//! could give one lock to two clients, or repeat a timestamp.
+//!
+//! An instance that notices that a stream has gone back sets `glomer-loss` in the stream's metadata. So the other
+//! instances refuse requests within 2 s, too, and a restart changes nothing. To continue, stop all instances. Then do
+//! one of these:
+//!
+//! | way out | effect |
+//! | --- | --- |
+//! | Restore the newest data of the servers. | The restored streams have no mark. |
+//! | Start the services once with `--allow-data-loss`. | They remove the mark, and serve what is left. While they have this option, they only log a loss. |
+//! | If a stream is gone, start them once with `--create-streams`. | Its service begins empty. |
+//!
+//! - The requests that are in progress when a service notices the loss get error 11, but the damaged stream may
+//!   have stored their writes. If you accept the loss, these writes take effect.
+//! - An instance notices only the loss of records that it has written or seen since it started. So nobody notices
+//!   an older copy that is restored while no instance runs.
 
 mod jetstream;
 mod key;
@@ -246,7 +263,8 @@ impl Services {
         let grace = Duration::from_millis(options.timeout).saturating_add(CLOSE_TIMEOUT);
         let mut watching = JoinSet::new();
         for name in SERVICES {
-            let stream = Arc::new(ServiceStream::new(name, stream(cluster, name)));
+            let stream = ServiceStream::new(name, stream(cluster, name), options.allow_data_loss);
+            let stream = Arc::new(stream);
             let read = match name {
                 "lww-kv" => Read::AnyReplica,
                 _ => Read::Leader,
@@ -254,7 +272,7 @@ impl Services {
             let subject = cluster.store(name);
             let log =
                 JetStreamLog::open(nats.clone(), stream.clone(), subject, read, options).await?;
-            watching.spawn(stream.watch(nats.clone()));
+            watching.spawn(stream.watch(nats.clone(), cluster.store(name)));
             let service = Service::new(name, log, client, options);
             let serve = Arc::new(RunningService {
                 client: client.clone(),

@@ -14,6 +14,7 @@ mod in_process;
 mod limits;
 #[cfg(feature = "test")]
 mod live;
+mod lost_writes;
 mod machines;
 mod metrics;
 mod node;

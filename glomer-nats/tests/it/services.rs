@@ -153,6 +153,11 @@ async fn the_services_log_lost_streams_and_do_not_replace_them_unasked() {
     Running::start(&["call", "lin-kv", r#"{"type": "read"}"#, "--server", &url])
         .prints("start them with `glomer-nats services");
 
+    let client = async_nats::connect(&url).await.unwrap();
+    let reply = ask(&client, "lin-tso", &timestamp).await.unwrap();
+    assert_eq!(reply["code"], 11, "{reply}");
+    assert!(reply.to_string().contains("--create-streams"), "{reply}");
+
     let restarted = Instances::start(1, &server.url());
     restarted.0[0].prints("created the empty stream glomer-tested-lin-tso");
     log.prints("the stream glomer-tested-lin-tso has gone back from record 4 to record 0");
@@ -205,26 +210,6 @@ fn a_cluster_of_two_servers_gets_the_advice_that_works() {
     ];
     Running::start(&command).prints("add --replicas 2");
     Running::start(&[&command[..], &["--replicas", "2"]].concat()).prints("default run");
-}
-
-#[tokio::test]
-async fn a_stream_that_has_gone_back_is_logged_even_if_new_records_hide_it() {
-    let Some(server) = Server::start() else {
-        return;
-    };
-    let client = async_nats::connect(server.url()).await.unwrap();
-    let running = Instances::start(1, &server.url());
-    let request = json!({"type": "ts"});
-    let timestamp = async || ask(&client, "lin-tso", &request).await.unwrap()["ts"].clone();
-    assert_eq!(timestamp().await, 0);
-    let context = jetstream::new(client.clone());
-    let name = "glomer-tested-lin-tso";
-    let stream = context.get_stream(name).await.unwrap();
-    context.delete_stream(name).await.unwrap();
-    let config = &stream.cached_info().config;
-    context.create_stream(config).await.unwrap();
-    assert_eq!(timestamp().await, 0);
-    running.0[0].prints("lin-tso has gone back from record 1 to record 0");
 }
 
 #[tokio::test]

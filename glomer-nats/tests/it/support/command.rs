@@ -152,6 +152,12 @@ impl Running {
         }
     }
 
+    /// Sends SIGTERM, and waits for a successful end.
+    pub fn stop(mut self) {
+        self.signal(Signal::SIGTERM);
+        assert_eq!(self.ends(), Some(0));
+    }
+
     /// Waits for the end, and returns the exit code, or `None` if a signal ended it.
     pub fn ends(&mut self) -> Option<i32> {
         let ended = self.child.wait_timeout(4 * TIMEOUT).unwrap();
