@@ -19,6 +19,9 @@ use crate::nats::{CLOSE_TIMEOUT, Nats, Refusal, Refusals};
 /// The maximum number of messages to receive before other work.
 const BATCH: usize = 1024;
 
+/// The queue group for a node's messages. While two carriers run one node, only one of them gets each message.
+const GROUP: &str = "glomer-carriers";
+
 /// The subscriptions of a carrier, and its outgoing messages.
 pub(crate) struct Connection {
     nats: Nats,
@@ -53,7 +56,7 @@ enum ConnectionEvent {
 
 impl Connection {
     /// Announces a carrier, and subscribes to the subjects of its node once it has settled. Before that,
-    /// another carrier may perform the requests, so this one must not answer them.
+    /// another carrier may run the node, so this one must not take its requests.
     ///
     /// # Errors
     /// Returns an error if another carrier objects, or if the connection is closed.
@@ -80,7 +83,7 @@ impl Connection {
         }
 
         connection.control = Some(client.subscribe(cluster.control(&id)).await?);
-        let inbound = Inbound::open(&nats, cluster.node(id.as_str())?, None).await?;
+        let inbound = Inbound::open(&nats, cluster.node(id.as_str())?, GROUP).await?;
         connection.node = Some(Mailbox::open(inbound, id, carrier.metrics().clone()));
         nats.round_trip().await?;
         Ok(connection)

@@ -21,23 +21,20 @@ use crate::nats::{CLOSE_TIMEOUT, Nats};
 /// A number of messages that no client reaches, with more than the nine digits that a server parses.
 const UNREACHABLE: u64 = u64::MAX;
 
-/// The messages on a subject, or the share of this member in a queue group.
+/// The share of one member of a queue group in the messages on a subject.
 pub(crate) struct Inbound {
     nats: Nats,
     subscriber: Subscriber,
 }
 
 impl Inbound {
-    /// Subscribes to a subject. With a `group`, joins this queue group.
+    /// Subscribes to a subject, as a member of a queue group.
     ///
     /// # Errors
     /// Returns an error if the connection is closed for good.
-    pub(crate) async fn open(nats: &Nats, subject: String, group: Option<&str>) -> Result<Inbound> {
+    pub(crate) async fn open(nats: &Nats, subject: String, group: &str) -> Result<Inbound> {
         let client = &nats.client;
-        let subscriber = match group {
-            Some(group) => client.queue_subscribe(subject, group.to_owned()).await?,
-            None => client.subscribe(subject).await?,
-        };
+        let subscriber = client.queue_subscribe(subject, group.to_owned()).await?;
         Ok(Inbound {
             nats: nats.clone(),
             subscriber,

@@ -74,7 +74,12 @@
 //!
 //! A new carrier waits 250 ms for an objection. Only then does it take requests, and start its node. So
 //! two carriers of one node can both run while a partition separates them, or while the first one is frozen.
-//! Both may then perform a request, and one may perform it although the other answered with error 11.
+//! They form the queue group `glomer-carriers`, so only one of them gets each message. Subscribers outside of this
+//! group, such as `nats sub`, still see all messages.
+//!
+//! A carrier that is frozen or silently disconnected keeps its share of the messages until the server drops its
+//! connection. Meanwhile, these requests time out. With the `ping_interval` of the [deployment], that lasts up to
+//! 12 s, and with the server's default, several minutes.
 //!
 //! Carriers announce themselves every 2 s, and a running one ends only at its second objection. So one of two
 //! ends within about 3 s after NATS connects them again, or 5 s if their `--nodes` differ. Writes that only its

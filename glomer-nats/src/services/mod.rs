@@ -280,7 +280,7 @@ impl Services {
                 name,
                 service,
             });
-            let requests = Inbound::open(nats, cluster.node(name)?, Some(GROUP)).await?;
+            let requests = Inbound::open(nats, cluster.node(name)?, GROUP).await?;
             let answer = move |request| Arc::clone(&serve).handle(request);
             serving.spawn(serve::serve_requests(
                 requests,

@@ -108,7 +108,7 @@ mod tests {
     where
         F: Future<Output = ()> + Send + 'static,
     {
-        let requests = Inbound::open(nats, "requests".to_owned(), Some("group"));
+        let requests = Inbound::open(nats, "requests".to_owned(), "group");
         let (_stop, stopped) = watch::channel(false);
         serve_requests(
             requests.await.unwrap(),

@@ -1,5 +1,6 @@
 //! Tests that each node keeps one carrier, even if the carriers cannot hear each other at first.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use crate::support::{Link, Running, Server, TIMEOUT};
@@ -51,6 +52,48 @@ fn a_replacement_ends_when_a_paused_carrier_continues() {
     let second = start_n1(&server);
     first.signal(Signal::SIGCONT);
     assert_first_remains(&server, &first, second, "already has a node n1");
+}
+
+#[tokio::test]
+async fn a_frozen_carrier_and_its_replacement_perform_a_request_at_most_once() {
+    const REQUESTS: usize = 64;
+    const NODE: &str = "glomer.test.node.n1";
+
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let client = async_nats::connect(server.url()).await.unwrap();
+    let monitor = client.subscribe(NODE).await.unwrap();
+    let inbox = client.new_inbox();
+    let mut replies = client.subscribe(inbox.clone()).await.unwrap();
+    let first = start_n1(&server);
+    first.signal(Signal::SIGSTOP);
+    let second = start_n1(&server);
+
+    for msg_id in 0..REQUESTS {
+        let body = json!({"type": "add", "msg_id": msg_id}).to_string();
+        let request = client.publish_with_reply(NODE, inbox.clone(), body.into());
+        request.await.unwrap();
+    }
+    // A subscriber that is no carrier sees each request, and takes none away.
+    let seen = timeout(TIMEOUT, monitor.take(REQUESTS).count()).await;
+    assert_eq!(seen, Ok(REQUESTS));
+
+    // Each carrier answers all its requests before it ends, so the empty message follows the last reply.
+    second.stop();
+    first.signal(Signal::SIGCONT);
+    first.stop();
+    client.publish(inbox, "".into()).await.unwrap();
+    let mut performed = BTreeSet::new();
+    while let Some(reply) = replies.next().await
+        && !reply.payload.is_empty()
+    {
+        let reply: Value = serde_json::from_slice(&reply.payload).unwrap();
+        assert_eq!(reply["type"], "add_ok", "{reply}");
+        let is_first = performed.insert(reply["in_reply_to"].as_u64().unwrap());
+        assert!(is_first, "performed twice: {reply}");
+    }
+    assert!(!performed.is_empty());
 }
 
 #[test]
