@@ -2,7 +2,8 @@
 
 use std::process::ExitCode;
 
-use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
+use clap::error::ErrorKind;
+use clap::{ArgMatches, CommandFactory, Parser, Subcommand};
 #[cfg(feature = "test")]
 use glomer_engine::internal::{AnyWorkload, Workloads};
 #[cfg(feature = "test")]
@@ -104,9 +105,7 @@ impl Cli {
 
     /// Runs the command line of this process.
     pub fn run(self) -> ExitCode {
-        let parsed = grammar().try_get_matches();
-        let parsed = parsed.and_then(|matches| Arguments::from_arg_matches(&matches));
-        match parsed {
+        match parse(grammar()) {
             Ok(Arguments { log, command }) => block_on(log, command.run(self)),
             #[cfg(feature = "test")]
             Err(error)
@@ -127,6 +126,48 @@ pub fn grammar() -> clap::Command {
     #[cfg(feature = "test")]
     let grammar = grammar.mut_subcommand("test", test::grammar);
     grammar
+}
+
+/// Parses the command line. Refuses a URL with a login in the wrong place, which errors and logs would repeat.
+pub(crate) fn parse<T: Parser>(mut grammar: clap::Command) -> Result<T, clap::Error> {
+    let parsed = grammar.try_get_matches_from_mut(std::env::args_os());
+    let shows_login = match &parsed {
+        Ok(matches) => has_misplaced_login(matches),
+        Err(error) => error
+            .context()
+            .any(|(_, value)| value.to_string().contains('@')),
+    };
+    if shows_login {
+        let text = "an argument or a variable with `@` is not valid in its place, and is not shown because \
+                    it may have a password. Of the options, only --server takes a URL: write --server URL, \
+                    or set NATS_URL";
+        return Err(grammar.error(ErrorKind::InvalidValue, text));
+    }
+    T::from_arg_matches(&parsed?)
+}
+
+/// Returns whether a value that Glomer may print looks like `nats://TOKEN@HOST` or `USER:PASSWORD@HOST`.
+fn has_misplaced_login(matches: &ArgMatches) -> bool {
+    let matches = matches.subcommand().map_or(matches, |(_, inner)| inner);
+    let mut printable = matches.ids().flat_map(|id| {
+        let count = match id.as_str() {
+            "server" | "user" | "password" | "body" => 0,
+            // The program's arguments are its own.
+            "program" => 1,
+            _ => usize::MAX,
+        };
+        matches
+            .get_raw(id.as_str())
+            .into_iter()
+            .flatten()
+            .take(count)
+    });
+    printable.any(|value| {
+        let value = value.to_string_lossy();
+        value
+            .rsplit_once('@')
+            .is_some_and(|(login, _)| login.contains(':'))
+    })
 }
 
 /// Runs `done` in this thread and prints its error. Spawned tasks and the connection run in other

@@ -8,7 +8,7 @@ use std::task::Wake;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use clap::Parser;
+use clap::{CommandFactory, Parser};
 use glomer_runtime::driver::AnyNode;
 use glomer_runtime::driver::{Batch, Output};
 use glomer_runtime::log::{Level, Record};
@@ -77,7 +77,8 @@ pub fn run_with<S: 'static>(make: impl FnMut(&Init) -> S + 'static) -> ExitCode 
 
 /// Runs the nodes that `start` creates from a seed.
 fn serve(start: &dyn Fn(u64) -> Result<AnyNode>) -> ExitCode {
-    let Arguments { log, node_args } = Arguments::parse();
+    let parsed = cli::parse(Arguments::command());
+    let Arguments { log, node_args } = parsed.unwrap_or_else(|error| error.exit());
     cli::block_on(log, async {
         let (connection, mut carrier) = node_args.connect().await?;
         if let Some(disk) = Disk::from_env() {

@@ -57,6 +57,12 @@ impl Process {
             return Err("missing program: give it after `--`".into());
         };
         let mut command = Command::new(name);
+        // Besides the carrier's login, these include the server's `NATS_ROUTES`, which has a password, too.
+        for (variable, _) in std::env::vars_os() {
+            if variable.as_encoded_bytes().starts_with(b"NATS_") {
+                command.env_remove(variable);
+            }
+        }
         if let Some(disk) = disk {
             command.env("GLOMER_DISK", disk);
         }

@@ -1,9 +1,10 @@
-//! Tests tokens and passwords in URLs, and that a node reads renewed credentials when it connects again.
+//! Tests that logins stay secret, and that a node reads renewed credentials when it connects again.
 
 use std::fs;
 use std::io::Write;
+use std::process::Command;
 
-use crate::support::{Output, Running, Server, glomer_nats};
+use crate::support::{Output, Running, Server, example, glomer_nats};
 use nkeys::KeyPair;
 use serde_json::{Value, json};
 use tempfile::NamedTempFile;
@@ -203,5 +204,84 @@ fn no_error_repeats_the_login_of_a_url() {
                 "{error}"
             );
         }
+    }
+}
+
+#[test]
+fn no_error_repeats_a_url_that_is_not_given_as_the_server() {
+    let in_process = example("tally");
+    let assert_hidden = |command: &mut Command| {
+        // A command that accepts its arguments must find no server.
+        let output = command.env("NATS_URL", "127.0.0.1:1").output().unwrap();
+        let error = String::from_utf8(output.stderr).unwrap();
+        assert!(!error.contains("hunter2"), "{command:?}: {error}");
+        assert!(error.contains("only --server"), "{command:?}: {error}");
+    };
+    for url in [
+        "nats://ann:hunter2@127.0.0.1:1",
+        "nats://hunter2@localhost:1",
+        "ann:hunter2@localhost",
+    ] {
+        for line in [
+            "URL",
+            "services URL",
+            "services --server 127.0.0.1:1 URL",
+            "services --timeout=URL",
+            "services --cluster URL",
+            "services --creds URL",
+            "call URL {}",
+            "node --id n1 --nodes n1,URL -- cat",
+            "up -- URL",
+            #[cfg(feature = "test")]
+            "test -w echo URL",
+            #[cfg(feature = "test")]
+            "test -w URL",
+        ] {
+            let line = line.replace("URL", url);
+            assert_hidden(glomer_nats(&[]).args(line.split(' ')));
+        }
+        assert_hidden(glomer_nats(&["services"]).env("NATS_CREDS", url));
+        assert_hidden(Command::new(&in_process).arg(url));
+    }
+    assert_hidden(&mut glomer_nats(&["services", "hunter2@localhost"]));
+}
+
+#[test]
+fn a_password_a_body_and_the_arguments_of_a_node_may_look_like_a_login() {
+    let url = "db://ann:x@localhost";
+    let Some(server) = Server::with(&["--user", "ann", "--pass", url]) else {
+        return;
+    };
+    let login = ["--user", "ann", "--password", url];
+    let node = crate::cluster::carrier(&server, "n1", "n1", &login, &[PLAIN[0], PLAIN[1], url]);
+    node.prints("n1 is ready");
+    let body = json!({"type": "echo", "echo": url}).to_string();
+    let call = ["call", "n1", &body, "--cluster", "test"];
+    let output = Output::run(&[&call[..], &["--server", &server.url()], &login].concat());
+    assert!(output.stdout.contains(url), "{output:?}");
+}
+
+#[test]
+fn a_node_does_not_inherit_the_login_of_its_carrier() {
+    let Some(server) = Server::with(&["--user", "ann", "--pass", "hunter2"]) else {
+        return;
+    };
+    let url = server.url().replace("//", "//ann:hunter2@");
+    let node =
+        "env | grep -e ^NATS_ -e hunter2 -e ^OTHER= | xargs echo inherited >&2; cat >/dev/null";
+    for subcommand in ["node --id n1 --nodes n1", "up --nodes 1"] {
+        // `Running` would remove a NATS_URL of the command itself.
+        let mut command = Command::new("env");
+        command
+            .arg(format!("NATS_URL={url}"))
+            .arg(format!("NATS_ROUTES=[{url}]"))
+            .args(["NATS_USER=ann", "NATS_PASSWORD=hunter2", "OTHER=kept"])
+            .arg(env!("CARGO_BIN_EXE_glomer-nats"))
+            .args(subcommand.split(' '))
+            .args(["--", "sh", "-c", node]);
+        let carrier = Running::spawn(command);
+        let log = carrier.prints("n1: inherited");
+        assert!(log.contains("n1: inherited OTHER=kept\n"), "{log}");
+        carrier.stop();
     }
 }
