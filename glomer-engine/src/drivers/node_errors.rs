@@ -15,13 +15,13 @@
 
 use std::fmt;
 use std::fs::File;
-use std::io::{self, BufRead, BufReader};
+use std::io::{self, BufRead, BufReader, Read};
 use std::path::Path;
 
 use glomer_checkers_core::edn::Edn;
 use glomer_runtime::internal::LogLine;
 use glomer_runtime::log::CaughtPanic;
-use memchr::{memchr, memchr_iter, memmem, memrchr_iter};
+use memchr::{memchr_iter, memmem, memrchr_iter};
 
 /// Maximum number of causes of a node. Further ones are counted together.
 const MAX_CAUSES: usize = 20;
@@ -303,29 +303,29 @@ pub(super) fn skip_plain_lines(log: &mut dyn BufRead, kept: usize) -> (u64, u64)
     (lines as u64, length as u64)
 }
 
-/// Reads the start of a line, and skips the rest. Returns false at the end of the input.
+/// Reads the start of a line, and skips the rest. A long line starts just before its error, if it has one. Returns
+/// false at the end of the input.
 fn next_line(input: &mut impl BufRead, line: &mut Vec<u8>) -> io::Result<bool> {
+    let mark = LogLine::ERROR.as_bytes();
     line.clear();
     let mut any = false;
-    loop {
-        let bytes = match input.fill_buf() {
-            Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
-            bytes => bytes?,
-        };
-        if bytes.is_empty() {
-            return Ok(any);
-        }
+    while input.take(LINE_BYTES as u64).read_until(b'\n', line)? > 0 {
         any = true;
-        let end = memchr(b'\n', bytes);
-        let part = &bytes[..end.unwrap_or(bytes.len())];
-        let room = LINE_BYTES - line.len();
-        line.extend_from_slice(&part[..part.len().min(room)]);
-        let read = end.map_or(bytes.len(), |end| end + 1);
-        input.consume(read);
-        if end.is_some() {
-            return Ok(true);
+        let is_whole = line.pop_if(|byte| *byte == b'\n').is_some();
+        if line.len() > LINE_BYTES {
+            match memmem::find(line, mark) {
+                Some(start) => drop(line.drain(..start.saturating_sub(1))),
+                // The end may be the beginning of a mark.
+                None => drop(line.drain(LINE_BYTES..LINE_BYTES.max(line.len() - mark.len()))),
+            }
+            line.truncate(2 * LINE_BYTES);
+        }
+        if is_whole {
+            break;
         }
     }
+    line.truncate(LINE_BYTES);
+    Ok(any)
 }
 
 #[cfg(test)]

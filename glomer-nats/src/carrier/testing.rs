@@ -101,6 +101,8 @@ impl SharedDiagnostics {
 
     /// Notes a line of standard error, if it is an error or a warning.
     pub(crate) fn add_logged(&self, line: &[u8]) {
+        let line = String::from_utf8_lossy(line);
+        let line = LogLine::without_lead(&line).as_bytes();
         let mut marks = [LogLine::ERROR, LogLine::WARNING].into_iter();
         let Some(mark) = marks.find(|mark| line.starts_with(mark.as_bytes())) else {
             return;

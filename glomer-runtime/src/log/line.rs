@@ -26,8 +26,18 @@ impl LogLine<'_> {
     /// The start of a line with a warning.
     pub const WARNING: &'static str = "glomer warn: ";
 
+    /// Returns a line from the report of a panic on. Output without a line break may precede that, such as dots. Any
+    /// other error within a line may only be quoted.
+    pub fn without_lead(line: &str) -> &str {
+        let report = line.find(Self::ERROR).map(|start| &line[start..]);
+        let is_panic =
+            |report: &&str| report.contains(" panicked at ") && !line.starts_with(Self::WARNING);
+        report.filter(is_panic).unwrap_or(line)
+    }
+
     /// Reads a line, with or without its line break.
     pub fn read(line: &str) -> LogLine<'_> {
+        let line = Self::without_lead(line);
         if let Some(error) = line.trim_end().strip_prefix(Self::ERROR) {
             return LogLine::Error(error);
         }

@@ -30,7 +30,7 @@ pub struct Symptom {
     /// The last try, and its error unless it timed out.
     pub(crate) last: Op,
     pub(crate) error: Option<Edn>,
-    /// Whether the node replied to it with a definite error, as a correct follower may.
+    /// Whether the node replied to it and to most tries with a definite error, as a correct follower may.
     pub(crate) is_refused: bool,
     /// The code of that error if most tries got it, unless it says that the node waits for others.
     pub(crate) refusal: Option<u32>,
@@ -75,7 +75,8 @@ impl Symptom {
             error: last.reply().and_then(|op| op.error.clone()),
             is_refused: stuck.lacks.is_none()
                 && last.answer() != Answer::Rejected
-                && last.completed.is_some_and(Answer::is_definite_error),
+                && last.completed.is_some_and(Answer::is_definite_error)
+                && log.holds_for_most_tries(Answer::is_definite_error),
             refusal: log.refusal(),
             given_up,
             lacks: stuck.lacks.clone(),
@@ -292,14 +293,17 @@ impl<'a> RequestLog<'a> {
             return None;
         }
 
+        self.holds_for_most_tries(|op| Answer::code(op) == Some(code))
+            .then_some(code)
+    }
+
+    fn holds_for_most_tries(&self, test: impl Fn(&Op) -> bool) -> bool {
         let tries = &self.stuck.tries;
-        let refused = self
-            .requests
-            .iter()
-            .filter(|request| tries.contains(&request.invoked.index))
-            .filter(|request| request.completed.and_then(Answer::code) == Some(code))
-            .count();
-        (refused * 2 > tries.len()).then_some(code)
+        let requests = self.requests.iter();
+        let passed = requests.filter(|request| {
+            tries.contains(&request.invoked.index) && request.completed.is_some_and(&test)
+        });
+        passed.count() * 2 > tries.len()
     }
 
     fn is_in(&self, scope: &Scope, op: &Op) -> bool {

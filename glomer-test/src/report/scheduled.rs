@@ -39,14 +39,16 @@ impl Scheduled {
         }
 
         // As in a set of faults, one is enough, because shrinking may have left a needless one. Nodes that send
-        // each other no message are immune to the faults of the network.
+        // each other no message are immune to the faults of the network. In a smallest run, such a fault may be so
+        // short that a fix which sends at another time escapes it in each variant.
+        let may_miss_messages = !impact.nodes_talked || schedule.is_shrunk;
         for fault in &impact.faults {
             if schedule
                 .faults
                 .iter()
                 .any(|planned| planned.fault == fault.name)
             {
-                let is_met = fault.struck || fault.awaits_messages() && !impact.nodes_talked;
+                let is_met = fault.struck || fault.awaits_messages() && may_miss_messages;
                 note("no fault of the schedule had an effect".to_owned(), is_met);
             }
         }

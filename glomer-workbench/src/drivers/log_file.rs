@@ -15,12 +15,13 @@ use std::path::Path;
 use std::time::Duration;
 use std::{io, mem, thread};
 
+use glomer_runtime::internal::LogLine;
 use memchr::{memchr, memmem, memrchr, memrchr_iter};
 
 use super::panics;
 
-/// Prefixes of the lines that survive truncation, because verdicts depend on them.
-const REPORTS: [&str; 2] = ["\nglomer error: ", "\nglomer warn: "];
+/// The marks of the lines that survive truncation, because verdicts depend on them.
+const REPORTS: [&str; 2] = [LogLine::ERROR, LogLine::WARNING];
 /// Maximum length of a spared line, and how far truncation may move to reach the end of a line.
 const LINE: u64 = 4 << 10;
 /// Number of bytes that are read at once.
@@ -235,13 +236,18 @@ impl LogFile {
                 self.panic = report[..memrchr(b'\n', &report).unwrap_or(0)].to_vec();
             }
             for (report, spared) in REPORTS.iter().zip(&mut self.spared) {
-                for start in memmem::find_iter(&piece, report) {
+                for start in memmem::find_iter(&piece[1..], report) {
                     if start as u64 >= length || spared.len() as u64 > self.limit / 16 {
                         break;
                     }
+                    // The line has the byte before its mark, too.
                     let line = &piece[start..piece.len().min(start + LINE as usize)];
-                    let end = memchr(b'\n', &line[1..]).map_or(line.len(), |end| end + 1);
-                    spared.extend_from_slice(&line[..end]);
+                    let line = &line[..memchr(b'\n', &line[1..]).map_or(line.len(), |end| end + 1)];
+                    let text = String::from_utf8_lossy(line);
+                    if line[0] == b'\n' || LogLine::without_lead(&text).len() < text.len() {
+                        spared.push(b'\n');
+                        spared.extend_from_slice(&line[1..]);
+                    }
                 }
             }
         }

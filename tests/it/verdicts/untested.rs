@@ -67,6 +67,10 @@ fn only_a_definite_error_is_the_refusal_of_a_follower() {
     for code in [0, 13, 1000] {
         assert_ends(&follower(&format!(r#""code": {code}"#)), ids, 1, "Why: n1 ");
     }
+    for last in 0..3 {
+        let mostly_13 = follower(&format!(r#""code": 11 if total % 3 == {last} else 13"#));
+        assert_ends(&mostly_13, ids, 1, "Why: n1 ");
+    }
     let echo = "-w echo --node-count 2 --time-limit 2 --rate 0";
     assert_ends(
         r#"if me == "n1": reply.update(type="error", code=11)"#,
@@ -156,6 +160,32 @@ fn a_schedule_that_does_nothing_is_a_caveat_in_one_replay_and_unknown_in_all_var
         code == Some(0) && text.contains("Everything looks good!"),
         "{text}"
     );
+}
+
+#[test]
+fn a_smallest_run_passes_if_its_nodes_now_send_at_another_time() {
+    let early = json!([{"fault": "loss", "value": "nil", "begin": 0.1, "end": 0.101, "effects": [{"loss": 1.0}]}]);
+    for (is_shrunk, expected) in [(false, 2), (true, 0)] {
+        let (code, text) = replay(
+            json!([]),
+            json!({"faults": early, "shrunk": is_shrunk}),
+            "--runs 3",
+        );
+        assert_eq!(code, Some(expected), "{text}");
+    }
+}
+
+#[test]
+fn a_panic_counts_after_output_without_a_line_break() {
+    // The last log loses its middle.
+    for (before, after) in [(3, 0), (4_093, 0), (20_000, 0), (40 << 20, 40 << 20)] {
+        let mistake = format!(
+            r#"import sys; total += 1; total == 3 and print("." * {before} + "glomer error: `echo` panicked at a.py:1: boom\n" + "." * {after}, file=sys.stderr)"#
+        );
+        assert_ends(&mistake, "-w echo --node-count 1 --time-limit 2", 1, "boom");
+        let quote = mistake.replace("panicked at", "is only quoted in");
+        assert_ends(&quote, "-w echo --node-count 1 --time-limit 2", 0, "");
+    }
 }
 
 #[test]
