@@ -51,18 +51,6 @@ impl Deref for Report {
 impl Report {
     /// Puts a run into words.
     pub fn new(inquiry: Inquiry) -> Report {
-        let mut report = Report::for_summary(inquiry);
-        report.results.fill_map(&report.inquiry);
-        let caveat = match report.ending() {
-            Ending::Valid => Summary::from_run(&report).caveat(),
-            _ => None,
-        };
-        report.set_caveat(caveat);
-        report
-    }
-
-    /// Returns a report without its map and its caveat, which the summary of a search does not read.
-    pub(crate) fn for_summary(inquiry: Inquiry) -> Report {
         let trial = &inquiry.trial;
         let mut why = inquiry.explanation();
         if !inquiry.passes_maelstrom() {
@@ -74,11 +62,17 @@ impl Report {
             remedy.explain(&mut why);
         }
 
-        Report {
+        let mut report = Report {
             results: Results::new(&inquiry, why),
             evidence_of_problem,
             inquiry,
-        }
+        };
+        let caveat = match report.ending() {
+            Ending::Valid => Summary::from_run(&report).caveat(),
+            _ => None,
+        };
+        report.set_caveat(caveat);
+        report
     }
 
     /// Sets what the closing line of a valid run names. A challenge has the caveats of all its runs.

@@ -117,10 +117,12 @@ pub fn validity(json: &str) -> serde_json::Result<Option<Validity>> {
 }
 
 impl Results {
-    /// Writes a trial into the map, in Maelstrom's terms. The map still lacks [its end](Results::close_map).
-    pub(super) fn fill_map(&mut self, inquiry: &Inquiry) {
+    /// Writes a trial in Maelstrom's terms. The map still lacks [its end](Results::close_map).
+    pub(super) fn new(inquiry: &Inquiry, why: Explanation) -> Results {
         let trial = &inquiry.trial;
-        let Trial { run, checked, .. } = trial;
+        let Trial {
+            run, plan, checked, ..
+        } = trial;
         // If a guarantee was violated after the main phase, the figures refer to later entries.
         let whole = run
             .epilogue
@@ -149,15 +151,7 @@ impl Results {
         if let Some(problem) = &run.problem {
             map.insert("problem", problem.to_edn());
         }
-        self.map = map;
-    }
 
-    /// Returns the results of a trial, with an empty map.
-    pub(super) fn new(inquiry: &Inquiry, why: Explanation) -> Results {
-        let trial = &inquiry.trial;
-        let Trial {
-            run, plan, checked, ..
-        } = trial;
         let of_checkers: Vec<String> = match &run.epilogue.accepted {
             Some(warnings) => warnings.clone(),
             None => checked.warnings().map(str::to_owned).collect(),
@@ -182,7 +176,7 @@ impl Results {
                 && !trial.answers.failed.is_empty(),
             delivery: hides.then_some(STALE_READS_MAY_HIDE),
             messages_per_operation: messages_per_operation(run),
-            map: Edn::Map(Vec::new()),
+            map,
         }
     }
 }

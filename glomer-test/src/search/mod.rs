@@ -45,8 +45,6 @@ pub struct Search<'a> {
     pub is_ordered: bool,
     /// Whether the first run is repeated to check for determinism, even if it passes.
     pub repeats_first: bool,
-    /// Whether the caller shows runs that neither fail nor end the search. If not, their reports lack the map of results.
-    pub shows_passed_runs: bool,
     /// Number of runs that are shown of each kind of failure.
     pub shown_per_kind: u64,
     /// The runs so far.
@@ -125,14 +123,8 @@ impl Search<'_> {
             experiments::before_shrinking(lab, &mut inquiry, is_new);
         }
 
-        let trial = &inquiry.trial;
-        let report = if self.shows_passed_runs || trial.has_failed() || (self.ends_with)(trial) {
-            Report::new(inquiry)
-        } else {
-            Report::for_summary(inquiry)
-        };
         let mut run = Investigation {
-            report,
+            report: Report::new(inquiry),
             index,
             of_its_kind,
             smallest: None,

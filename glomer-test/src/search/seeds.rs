@@ -37,7 +37,6 @@ impl<'a> Search<'a> {
             expects_page: &|_| false,
             is_ordered: false,
             repeats_first: false,
-            shows_passed_runs: true,
             shown_per_kind: u64::MAX,
             summary: Mutex::new(summary),
         }

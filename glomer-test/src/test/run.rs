@@ -198,7 +198,6 @@ impl Test {
                     .drawing(&case.nemesis.clone().unwrap_or_default());
                 Search {
                     repeats_first: seeds.len() > 1,
-                    shows_passed_runs: false,
                     ..Search::new(lab, Threads::New(cores()), summary)
                 }
             }
