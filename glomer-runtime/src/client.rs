@@ -21,7 +21,7 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use crate::message::decode::{check_reply_type, decode_reply};
-use crate::message::read::{RawBody, UsualLine};
+use crate::message::read::{RawBody, body_text};
 use crate::message::write::{self, Src};
 use crate::message::{Error, Message};
 
@@ -66,8 +66,7 @@ pub fn body<M: Message + Serialize>(message: &M) -> Result<String, Error> {
     )
     .map_err(|error| wrong::<M>(&error))?;
     let line = String::from_utf8(line)?;
-    let usual = UsualLine::split(line.trim_ascii_end()).expect("nodes write the usual form");
-    Ok(usual.body.to_owned())
+    Ok(body_text(&line)?.to_owned())
 }
 
 fn wrong<M: Message>(error: &serde_json::Error) -> Error {
