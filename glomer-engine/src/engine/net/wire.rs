@@ -341,8 +341,8 @@ mod tests {
 
     #[test]
     fn the_usual_form_is_read_like_any_other() {
-        let line = r#"{"id":10,"src":"n1","dest":"lin-kv","body":{"a":["}",1e3],"b":{}}}"#;
-        assert!(usual(line).is_some());
+        let with_id = r#"{"id":10,"src":"n1","dest":"lin-kv","body":{"a":["}",1e3],"b":{}}}"#;
+        let without_id = r#"{"src":"n1","dest":"lin-kv","body":{"a":["}",1e3],"b":{}}}"#;
         let parts = [
             "",
             " ",
@@ -356,11 +356,14 @@ mod tests {
             "0",
             r#"},"id":{"#,
         ];
-        for index in 0..line.len() {
-            for (part, removed) in parts.iter().flat_map(|part| [(part, 0), (part, 1)]) {
-                let line = format!("{}{part}{}", &line[..index], &line[index + removed..]);
-                let [read, expected] = [parse(line.as_bytes()), any(&line)];
-                assert_eq!(format!("{read:?}"), format!("{expected:?}"), "{line}");
+        for line in [with_id, without_id] {
+            assert!(usual(line).is_some());
+            for index in 0..line.len() {
+                for (part, removed) in parts.iter().flat_map(|part| [(part, 0), (part, 1)]) {
+                    let line = format!("{}{part}{}", &line[..index], &line[index + removed..]);
+                    let [read, expected] = [parse(line.as_bytes()), any(&line)];
+                    assert_eq!(format!("{read:?}"), format!("{expected:?}"), "{line}");
+                }
             }
         }
     }
