@@ -102,11 +102,10 @@ impl<'a> ReportInput<'a> {
     pub fn new(workload: &'a AnyWorkload, run: &'a Run, results: &'a Results) -> ReportInput<'a> {
         let first = results.why.reasons().first();
         let incident = first.and_then(|reason| incident::explained_by(run, reason));
-        // A stored problem has only the name of its kind.
         let exit = run
             .problem
             .as_ref()
-            .filter(|problem| problem.name() == "node-crashed");
+            .filter(|problem| problem.has_ended_by_itself());
         ReportInput {
             workload,
             exited: exit.and_then(|problem| problem.node.as_deref()),
