@@ -153,9 +153,9 @@ impl Recording {
         self.is_truncated
     }
 
-    /// Returns what the reader understood, in a few lines: which key is which field, how many
-    /// operations have each outcome and by which words, and which keys it did not read.
-    pub fn mapping(&self) -> Vec<String> {
+    /// Returns what the reader understood, as labels such as `fields` with their descriptions: which key is
+    /// which field, how many operations have each outcome and by which words, and which keys it did not read.
+    pub fn mapping(&self) -> Vec<(&'static str, String)> {
         let tool = match &self.format {
             Format::Empty => return Vec::new(),
             Format::Strict(_) => "the strict form",
@@ -172,8 +172,11 @@ impl Recording {
             [OpType::Invoke, OpType::Ok, OpType::Fail, OpType::Info].map(count);
         let unknown = info + starts.saturating_sub(ok + failed + info);
         let mut lines = vec![
-            format!("fields: those of {tool}"),
-            format!("outcomes: {ok} ok, {failed} failed, {unknown} unknown"),
+            ("fields", format!("those of {tool}")),
+            (
+                "outcomes",
+                format!("{ok} ok, {failed} failed, {unknown} unknown"),
+            ),
         ];
         let extra = self.history.client_ops().flat_map(|op| &op.extra);
         let others: FxHashSet<&str> = extra.map(|(name, _)| name.as_str()).collect();
@@ -183,7 +186,7 @@ impl Recording {
             .collect();
         others.sort_unstable();
         if !others.is_empty() {
-            lines.push(format!("other keys: {}", custom::some_of(others)));
+            lines.push(("other keys", custom::some_of(others)));
         }
         lines
     }

@@ -59,10 +59,7 @@ pub(super) fn split_arguments(
         }
     }
     let content = ["the values", "the key, then the values"][keys];
-    Some(format!(
-        "arguments: each list in {} has {content}",
-        column.name
-    ))
+    Some(format!("each list in {} has {content}", column.name))
 }
 
 /// Returns the arguments of an operation. A string needs no list around it.

@@ -35,7 +35,7 @@ use crate::history::pairing::{ordered_by_time, paired, sort_by_time};
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(in crate::history) struct Log {
     /// The description of the mapping, in lines.
-    pub(in crate::history) mapping: Vec<String>,
+    pub(in crate::history) mapping: Vec<(&'static str, String)>,
     pub(in crate::history) has_clients: bool,
     /// Whether the log shows the unit of its times.
     pub(in crate::history) has_unit: bool,
@@ -548,24 +548,25 @@ impl<'a> Operations<'a> {
         idle
     }
 
-    fn describe(&self, arguments: Option<String>, nil_words: &[Edn]) -> Vec<String> {
+    fn describe(
+        &self,
+        arguments: Option<String>,
+        nil_words: &[Edn],
+    ) -> Vec<(&'static str, String)> {
         let mut functions: BTreeMap<&str, usize> = BTreeMap::new();
         for operation in &self.whole {
             *functions.entry(&operation.invocation.f).or_default() += 1;
         }
         let functions = functions.iter().map(|(f, count)| format!("{count} {f}"));
         let idle = self.idle_fields();
-        let mut lines = vec![format!("fields: {}", self.mapping.describe(&idle))];
-        lines.extend(arguments);
+        let mut lines = vec![("fields", self.mapping.describe(&idle))];
+        lines.extend(arguments.map(|text| ("arguments", text)));
         lines.extend([
-            format!("operations: {}", some_of(functions)),
-            format!("outcomes: {}", self.outcomes.describe()),
+            ("operations", some_of(functions)),
+            ("outcomes", self.outcomes.describe()),
         ]);
         if !nil_words.is_empty() {
-            lines.push(format!(
-                "no value: {}",
-                some_of(nil_words.iter().map(Edn::to_string))
-            ));
+            lines.push(("no value", some_of(nil_words.iter().map(Edn::to_string))));
         }
         let unused = idle.iter().flat_map(|field| self.mapping.all(*field));
         let unread = self.mapping.unread().into_iter().chain(unused);
@@ -576,14 +577,11 @@ impl<'a> Operations<'a> {
             .filter(|(field, _)| !idle.contains(field));
         let dropped = dropped.map(|(field, f)| format!("the field `{}` of `{f}`", field.name()));
         let unread = some_of(unread.chain(dropped));
-        lines.push(format!(
-            "not read: {}",
-            if unread.is_empty() {
-                "nothing"
-            } else {
-                &unread
-            }
-        ));
+        if unread.is_empty() {
+            lines.push(("not read", "nothing".to_owned()));
+        } else {
+            lines.push(("not read", unread));
+        }
         lines
     }
 }

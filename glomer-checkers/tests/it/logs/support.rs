@@ -56,7 +56,8 @@ pub(crate) fn judge(reader: &Reader, log: &str) -> (Option<bool>, String) {
         "Checking as {name}: {}",
         object.model(&recording.history, &expected)
     )];
-    said.extend(recording.mapping());
+    let mapping = recording.mapping().into_iter();
+    said.extend(mapping.map(|(label, text)| format!("{label}: {text}")));
     let warnings = recording.warnings.iter().chain(verdict.warnings());
     said.extend(warnings.map(|warning| format!("Warning: {warning}")));
     let reasons = verdict.reasons().iter();

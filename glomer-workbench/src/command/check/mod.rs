@@ -93,7 +93,7 @@ fn check_file(file: &Path, args: &Args, workloads: &Workloads) -> io::Result<Exi
     let checker = Checker::new(workload, args.requirements(is_run), &recording, workloads)
         .map_err(io::Error::other)?;
     let mut mapping = recording.mapping();
-    mapping.insert(0, format!("model: {}", checker.model(&recording.history)));
+    mapping.insert(0, ("model", checker.model(&recording.history)));
     if recording.history.client_ops().next().is_some() {
         print_mapping(&format!("Checking as {workload}"), &mapping);
     }
@@ -144,7 +144,7 @@ fn check_file(file: &Path, args: &Args, workloads: &Workloads) -> io::Result<Exi
         let page = Page {
             file,
             workload,
-            mapping: &mapping,
+            mapping,
             warnings,
         };
         let path = page.write(dir, recording, &verdicts)?;
@@ -221,7 +221,11 @@ fn warn_if_stored_verdict_differs(dir: &Path, verdicts: &Verdicts) {
     }
 }
 
-fn print_mapping(heading: &str, lines: &[String]) {
+fn print_mapping(heading: &str, mapping: &[(&str, String)]) {
+    let lines: Vec<String> = mapping
+        .iter()
+        .map(|(label, text)| format!("{label}: {text}"))
+        .collect();
     print_error(&format!("{heading}\n  {}", lines.join("\n  ")));
 }
 

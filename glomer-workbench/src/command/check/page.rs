@@ -59,8 +59,8 @@ pub(super) fn require_free(dir: &Path) -> io::Result<()> {
 pub(super) struct Page<'a> {
     pub(super) file: &'a Path,
     pub(super) workload: &'a str,
-    /// What the command understood, in lines such as `model: linearizable`.
-    pub(super) mapping: &'a [String],
+    /// What the command understood, in pairs such as `("model", "linearizable")`.
+    pub(super) mapping: Vec<(&'static str, String)>,
     /// The warnings that are not those of the checkers.
     pub(super) warnings: Vec<String>,
 }
@@ -80,9 +80,9 @@ impl Page<'_> {
         if checked.validity() == Validity::True {
             results.caveat = super::caveat(&recording, checked).map(str::to_owned);
         }
-        let lines = self.mapping.iter().filter_map(|line| line.split_once(": "));
+        let mapping = self.mapping.into_iter();
         let mut options = vec![(CHECKED.to_owned(), self.file.display().to_string())];
-        options.extend(lines.map(|(name, text)| (name.to_owned(), text.to_owned())));
+        options.extend(mapping.map(|(label, text)| (label.to_owned(), text)));
         let (history, note) = recording.into_timed_history();
         results.warnings.extend(note);
         results.close_map();
