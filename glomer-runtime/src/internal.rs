@@ -2,8 +2,8 @@
 //! version.
 
 pub use crate::hooks::{
-    FiredTimer, FollowedStep, FollowedTurn, Holdings, SourceFunction, StateBudget, TraceEvent,
-    WHOLE_STATE, log_to_running_node, message_key, occurrences,
+    Holdings, Look, MessageRef, Recorded, SourceFunction, StateBudget, StepEnd, StepInput,
+    StepRecord, StepReport, WHOLE_STATE, describe_message, log_to_running_node, occurrences,
 };
 pub use crate::line_limit::room_for_fields;
 pub use crate::log::line::LogLine;

@@ -76,6 +76,9 @@ pub struct Record {
     /// The error that this record reports.
     #[doc(hidden)]
     pub unhandled: Option<Box<UnhandledError>>,
+    /// Whether this record reports a task that keeps waking itself.
+    #[doc(hidden)]
+    pub is_self_waking: bool,
 }
 
 /// A panic that did not end its step, because a handler or its library caught it.
@@ -112,6 +115,7 @@ impl Record {
             text: text.to_string(),
             is_from_handler: false,
             caught_panic: None,
+            is_self_waking: false,
             unhandled: None,
         }
     }

@@ -3,6 +3,7 @@
 
 pub use crate::printable::printable;
 pub use crate::test::stored_run::is_installed;
+pub use crate::trace::infer::busy_timers;
 
 /// The workload of `Test::replicas`, which no command can run.
 pub const REPLICA_WORKLOAD: &str = "replica";

@@ -93,6 +93,7 @@ pub mod replica;
 mod report;
 mod search;
 mod stored;
+mod trace;
 
 pub use case::NemesisTiming;
 #[doc(inline)]

@@ -68,12 +68,16 @@ fn tick(node: &mut Sleeper, cx: &Context) {
 
 #[handler("share", reply = "past")]
 fn share(node: &mut Sleeper, cx: &Context, past: u64) -> u64 {
+    assert!(!node.has("fragile") || past != 1);
     node.note(cx, past);
     node.past
 }
 
 #[handler("generate", reply = "id")]
 async fn generate(node: &Shared<Sleeper>, cx: &Context) -> String {
+    if node.read(|node| node.has("fragile")) {
+        (0..3).for_each(|past| cx.send(cx.node_id(), Share { past }));
+    }
     let mut heard = 4;
     if node.read(|node| node.has("rpc"))
         && let Some(peer) = cx.peers().next()
@@ -83,6 +87,7 @@ async fn generate(node: &Shared<Sleeper>, cx: &Context) -> String {
     }
     node.with(|node| {
         node.note(cx, heard);
-        format!("{:x}", node.past)
+        // With the habit `wrong`, which is none of `HABITS`, each run fails.
+        format!("{:x}", if node.has("wrong") { 0 } else { node.past })
     })
 }

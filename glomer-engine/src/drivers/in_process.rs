@@ -1,31 +1,24 @@
 //! Glomer nodes in this process, in virtual time.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use glomer_runtime::driver::{Action as NodeAction, Output};
-use glomer_runtime::internal::{HostExt, HostInvariants, StateBudget};
+use glomer_runtime::internal::{HostExt, HostInvariants, Recorded, StateBudget};
 use glomer_runtime::log::Level;
 use glomer_runtime::sim::{
     Crash, DiskUse, Health, Host, Invariant, Latency, MessageChange, Program, Violation,
 };
 
-use super::causes::Tracer;
 use super::node_errors::NodeErrors;
 use super::node_records::NodeRecords;
 use super::run::{Incident, Run, Timing, Unsettled};
 use super::slowness::Observation;
-use super::timers::Timers;
 use super::unhandled::UnhandledErrors;
 use super::virtual_time::{Outlet, VirtualNodes, drive};
-use crate::engine::journal::Causes;
 use crate::engine::problem::{Problem, ProblemKind};
-use crate::engine::sightings::Lookout;
 use crate::engine::{CrashDetails, Engine};
 use crate::faults::plan::Plan;
-
-/// Number of messages after which a run records no more causes, to limit its memory.
-const MAX_TRACED: u64 = 200_000;
 
 /// Runs a plan with nodes in this process. Before a node handles a message, it waits for a random
 /// time of up to `turn_latency`. `program` returns the program of the node with a given number.
@@ -96,17 +89,14 @@ pub fn run_observed(
         records,
         observe,
         errors: vec![NodeErrors::default(); plan.setting.nodes.len()],
-        panics: NodeErrors::default(),
+        of_all: NodeErrors::default(),
         host,
         turns: Vec::new(),
         stopped: Vec::new(),
         killed: Vec::new(),
         crashes: Vec::new(),
         output: Output::default(),
-        timers: Timers::default(),
-        tracers: BTreeMap::new(),
-        causes: Causes::default(),
-        next_id: 0,
+        records_steps: false,
         unhandled: UnhandledErrors::default(),
         violation: None,
         first_error: None,
@@ -115,18 +105,15 @@ pub fn run_observed(
     };
     let mut engine = Engine::new(plan);
     engine.trust_lines();
+    engine.record_steps(budget.map_or(Recorded::Nothing, |_| Recorded::All));
+    nodes.records_steps = engine.records_steps();
     engine.change_messages(changes);
     engine.wait_after_recovery();
     let turns = drive(&mut engine, turn_latency, &mut nodes);
-    let mut node_errors = nodes.panics;
+    let mut node_errors = nodes.of_all;
     for errors in nodes.errors {
         node_errors.causes.extend(errors.causes);
         node_errors.others.extend(errors.others);
-        for warning in errors.wasteful {
-            if !node_errors.wasteful.contains(&warning) {
-                node_errors.wasteful.push(warning);
-            }
-        }
     }
     let timing = Timing::Virtual {
         turn_latency,
@@ -138,8 +125,6 @@ pub fn run_observed(
         let name = nodes.host.names()[node].clone();
         run.journal.add_crash(run.time_of(now), name, crash);
     }
-    run.journal.causes = nodes.causes;
-    nodes.timers.finish(&mut run);
     nodes.unhandled.finish(&mut run);
     run.cases = nodes.host.take_cases();
     run.unsettled = nodes.unsettled;
@@ -177,15 +162,10 @@ struct InProcess<'a> {
     crashes: Vec<(Duration, usize, Crash)>,
     /// Errors that each node reported.
     errors: Vec<NodeErrors>,
-    /// The panics that handlers caught, and the nodes that ended after a panic.
-    panics: NodeErrors,
+    /// The panics that handlers caught, the tasks that keep waking themselves, and the nodes that ended after a panic.
+    of_all: NodeErrors,
     output: Output,
-    timers: Timers,
-    /// The tracer of each node, in a run with `records`.
-    tracers: BTreeMap<usize, Tracer>,
-    causes: Causes,
-    /// The number of the next message that a node sends.
-    next_id: u64,
+    records_steps: bool,
     unhandled: UnhandledErrors,
     /// The incidents of the run, with times since its start.
     violation: Option<(Duration, Incident)>,
@@ -201,10 +181,6 @@ impl VirtualNodes for InProcess<'_> {
             let error = error.to_string();
             ProblemKind::NotStarted { error }
         })?;
-        if self.records.is_some() {
-            self.host.trace(node);
-            self.tracers.insert(node, Tracer::default());
-        }
         // A process has such a first turn, too, from which its time counts.
         self.host.tick(now, node);
         Ok(())
@@ -264,17 +240,7 @@ impl VirtualNodes for InProcess<'_> {
         std::mem::take(&mut self.stopped)
     }
 
-    fn number_messages_from(&mut self, id: u64) {
-        self.next_id = id;
-        if id > MAX_TRACED {
-            self.tracers.clear();
-        }
-    }
-
-    fn deliver(&mut self, node: usize, id: u64, mut line: Vec<u8>) {
-        if let Some(tracer) = self.tracers.get_mut(&node) {
-            tracer.lines.push(id);
-        }
+    fn deliver(&mut self, node: usize, mut line: Vec<u8>) {
         line.pop();
         self.turns.push((node, Some(line)));
     }
@@ -291,8 +257,8 @@ impl VirtualNodes for InProcess<'_> {
         for (node, crash) in self.killed.drain(..) {
             self.crashes.push((now, node, crash));
         }
-        if let Some(lookout) = outlet.lookout() {
-            self.follow_markers(now, lookout);
+        if self.records_steps {
+            self.begin_turns(now, outlet);
         }
         // The same order as in each turn of a `Node`.
         self.turns.sort_by_key(|(node, _)| *node);
@@ -347,19 +313,20 @@ impl VirtualNodes for InProcess<'_> {
 }
 
 impl InProcess<'_> {
-    /// Tells the nodes of this round which markers to follow.
-    fn follow_markers(&mut self, now: Duration, mut lookout: Lookout<'_>) {
+    /// Tells the nodes of this round what to report.
+    fn begin_turns(&mut self, now: Duration, outlet: &mut Outlet<'_>) {
         let receivers = self.turns.iter().map(|(node, _)| *node);
         for node in BTreeSet::from_iter(receivers.chain(self.host.due(now))) {
             // Under `Modes::wakes_first`, a node that a fault has resumed has taken its steps already.
-            self.take_followed(node, &mut lookout);
-            self.host.follow(node, lookout.begin_turn(node));
+            self.forward_steps(node, outlet);
+            let wanted = outlet.begin_turn(node);
+            self.host.record_steps(node, wanted.steps, wanted.markers);
         }
     }
 
-    fn take_followed(&mut self, node: usize, lookout: &mut Lookout<'_>) {
-        if let Some(turn) = self.host.take_followed(node) {
-            lookout.add_turn(node, turn);
+    fn forward_steps(&mut self, node: usize, outlet: &mut Outlet<'_>) {
+        if let Some(report) = self.host.take_steps(node) {
+            outlet.add_steps(node, report);
         }
     }
 
@@ -377,29 +344,14 @@ impl InProcess<'_> {
             ..
         } = violation;
         let problem = Problem::of(&node, ProblemKind::Invariant { message, place });
-        let incident = Incident {
-            time: 0,
-            node,
-            step,
-            states,
-            explains_itself: false,
-        };
-        self.violation = Some((now, incident));
+        self.violation = Some((now, Incident::new(0, node, step, states)));
         Err(Box::new(problem))
     }
 
     /// Hands over the messages and log lines of a node.
     fn forward_output(&mut self, now: Duration, node: usize, outlet: &mut Outlet<'_>) {
-        if self.records.is_some() {
-            let timers = self.host.take_timers(node);
-            let timers = self.timers.add(now, &self.host.names()[node], timers);
-            let events = self.host.take_trace(node);
-            if let Some(tracer) = self.tracers.get_mut(&node) {
-                self.causes.ignored.extend(tracer.read(events, timers));
-            }
-        }
-        if let Some(mut lookout) = outlet.lookout() {
-            self.take_followed(node, &mut lookout);
+        if self.records_steps {
+            self.forward_steps(node, outlet);
         }
         let was_running = self.host.is_running(node);
         self.host.swap_output(now, node, &mut self.output);
@@ -408,8 +360,8 @@ impl InProcess<'_> {
             self.crashes
                 .extend(self.host.take_crash(node).map(|crash| (now, node, crash)));
             let name = &self.host.names()[node];
-            if self.host.ended_after_panic(node) && !self.panics.ended.contains(name) {
-                self.panics.ended.push(name.clone());
+            if self.host.ended_after_panic(node) && !self.of_all.ended.contains(name) {
+                self.of_all.ended.push(name.clone());
             }
         }
         if let Some(records) = &mut self.records
@@ -423,19 +375,16 @@ impl InProcess<'_> {
             }
             let name = &self.host.names()[node];
             if let Some(panic) = &record.caught_panic {
-                self.panics.add_caught(name, panic);
+                self.of_all.add_caught(name, panic);
+            }
+            if record.is_self_waking {
+                self.of_all.add_wasteful(&record.text);
             }
             if record.level == Level::Error {
                 self.errors[node].report(name, &record.text);
                 self.first_error.get_or_insert_with(|| {
-                    let incident = Incident {
-                        time: 0,
-                        node: name.clone(),
-                        step: None,
-                        states: self.host.state_excerpts(&[node]),
-                        explains_itself: false,
-                    };
-                    (now, incident)
+                    let states = self.host.state_excerpts(&[node]);
+                    (now, Incident::new(0, name.clone(), None, states))
                 });
             } else {
                 self.errors[node].note(name, &record.to_string());
@@ -448,18 +397,6 @@ impl InProcess<'_> {
             match action {
                 NodeAction::Send(batch) => {
                     for message in batch.messages() {
-                        let tracer = self.tracers.get_mut(&node);
-                        if outlet.is_halted(node) {
-                            // The engine withholds the message, which has no number yet.
-                            tracer.into_iter().for_each(Tracer::skip);
-                        } else {
-                            if let Some(cause) =
-                                tracer.and_then(|tracer| tracer.leave(self.next_id))
-                            {
-                                self.causes.sent.insert(self.next_id, cause);
-                            }
-                            self.next_id += 1;
-                        }
                         outlet.send(node, message.line);
                     }
                 }

@@ -3,7 +3,6 @@
 //! The [`engine`](crate::engine::Engine) decides the actions of a run. A driver performs them, on a
 //! single thread. The drivers for processes are in `glomer-workbench`.
 
-mod causes;
 mod drawn;
 pub mod in_process;
 pub mod node_errors;
@@ -11,7 +10,6 @@ pub mod node_records;
 pub mod run;
 pub mod slowness;
 pub mod states;
-pub mod timers;
 pub mod unhandled;
 pub mod virtual_time;
 

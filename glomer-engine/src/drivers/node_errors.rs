@@ -123,6 +123,7 @@ impl NodeErrors {
         match LogLine::read(line) {
             LogLine::Error(error) => return self.report(node, error),
             LogLine::CaughtPanic(panic) => self.add_caught(node, &panic),
+            LogLine::SelfWaking(warning) | LogLine::Blocks(warning) => self.add_wasteful(warning),
             _ => {}
         }
         self.note(node, line.trim_end());
@@ -137,15 +138,14 @@ impl NodeErrors {
         }
     }
 
-    /// Adds a line that reports no error.
-    #[doc(hidden)]
-    pub fn note(&mut self, node: &str, line: &str) {
-        if let LogLine::SelfWaking(warning) | LogLine::Blocks(warning) = LogLine::read(line)
-            && self.wasteful.len() < MAX_CAUSES
-            && !self.wasteful.iter().any(|known| known == warning)
-        {
+    pub(super) fn add_wasteful(&mut self, warning: &str) {
+        if self.wasteful.len() < MAX_CAUSES && !self.wasteful.iter().any(|known| known == warning) {
             self.wasteful.push(warning.to_owned());
         }
+    }
+
+    /// Adds a line that reports no error.
+    pub(super) fn note(&mut self, node: &str, line: &str) {
         let known = self.others.iter().position(|lines| lines.node == node);
         let index = known.unwrap_or_else(|| {
             self.others.push(OtherLines {

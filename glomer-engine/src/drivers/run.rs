@@ -100,6 +100,10 @@ pub struct Incident {
     pub node: String,
     /// The message or the timer that the node handled, in words.
     pub step: Option<String>,
+    /// The number of the step in the journal, if the node has reported it.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub step_number: Option<usize>,
     /// Names of nodes, this one first, with the start of their states as text.
     pub states: Vec<(String, String)>,
     /// Whether the message of the problem says all that led to the turn.
@@ -119,6 +123,7 @@ impl Incident {
             time,
             node,
             step,
+            step_number: None,
             states,
             explains_itself: false,
         }

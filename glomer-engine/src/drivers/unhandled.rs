@@ -10,7 +10,6 @@ use serde::{Deserialize, Serialize};
 
 use super::node_errors::skip_plain_lines;
 use super::run::Run;
-use crate::engine::journal::NetEvent;
 
 /// Maximum number of errors of a node with the same function and code.
 const MAX_ALIKE: usize = 50;
@@ -31,16 +30,6 @@ pub struct ErrorEvent {
     pub node: String,
     /// The error.
     pub error: UnhandledError,
-}
-
-impl ErrorEvent {
-    /// Returns whether the error is about the sender of this message, in the turn of its delivery at `time`.
-    #[doc(hidden)]
-    pub fn follows(&self, message: &NetEvent, time: i64) -> bool {
-        self.time == Some(time)
-            && self.node == *message.dest
-            && self.error.sender.as_deref() == Some(&*message.src)
-    }
 }
 
 /// The first errors of each node in a run that has not ended, with times since its start.

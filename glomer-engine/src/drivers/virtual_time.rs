@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 use std::mem;
 use std::time::Duration;
 
-use glomer_runtime::internal::World;
+use glomer_runtime::internal::{StepReport, World};
 use glomer_runtime::sim::{Health, Latency, NodeStep};
 
 use super::slowness::{Observation, Window};
 use crate::engine::problem::{Problem, ProblemKind};
-use crate::engine::sightings::{Lookout, Seen};
-use crate::engine::{Action, CrashDetails, Engine, wire};
+use crate::engine::sightings::Lookout;
+use crate::engine::{Action, CrashDetails, Engine, Wanted, wire};
 
 /// Maximum number of rounds at the same time. After that, nodes are in an endless loop.
 const ROUNDS_AT_ONCE: u32 = 10_000;
@@ -67,11 +67,8 @@ pub trait VirtualNodes {
     /// Returns the nodes that stopped in the last round because their disks failed.
     fn stopped(&mut self) -> Vec<usize>;
 
-    /// Delivers a line, which ends with a line feed, in the next turn of a node. `id` is the number of its message.
-    fn deliver(&mut self, node: usize, id: u64, line: Vec<u8>);
-
-    /// Says that the messages of the next round get consecutive numbers, from this one on.
-    fn number_messages_from(&mut self, _id: u64) {}
+    /// Delivers a line, which ends with a line feed, in the next turn of a node.
+    fn deliver(&mut self, node: usize, line: Vec<u8>);
 
     /// Returns when the next node needs a turn, apart from deliveries.
     fn deadline(&self) -> Option<Duration>;
@@ -138,6 +135,21 @@ impl Outlet<'_> {
     /// Notes that the driver has paused a thread that polls, to save real time.
     pub fn note_paused_poller(&mut self) {
         self.engine.note_paused_poller();
+    }
+
+    /// Returns what a node must report of the turn that it begins.
+    pub fn begin_turn(&mut self, node: usize) -> Wanted<'_> {
+        self.engine.begin_turn(self.now, node)
+    }
+
+    /// Takes the steps of a node's turn.
+    pub fn add_steps(&mut self, node: usize, report: StepReport) {
+        self.engine.add_steps(self.now, node, report);
+    }
+
+    /// Takes the timers of a program that reports no steps: the `msg_id`s of its timeouts, and the others in words.
+    pub fn add_timers(&mut self, node: usize, timeouts: &[u64], others: &[String]) {
+        self.engine.add_timers(self.now, node, timeouts, others);
     }
 
     /// Returns what takes the sightings of markers, if the run follows any.
@@ -257,7 +269,6 @@ impl<N: VirtualNodes> World for VirtualRun<'_, N> {
         {
             nodes.continue_turn(node);
         }
-        nodes.number_messages_from(engine.next_message_id());
         let mut outlet = Outlet {
             engine,
             now,
@@ -314,9 +325,7 @@ impl<N: VirtualNodes> World for VirtualRun<'_, N> {
 fn perform(engine: &mut Engine, nodes: &mut impl VirtualNodes, now: Duration, action: Action) {
     match action {
         Action::Spawn(node) => {
-            if let Some(mut lookout) = engine.lookout(now) {
-                lookout.add(node, Seen::Restart);
-            }
+            engine.note_start(now, node);
             if let Err(problem) = nodes.start(now, node) {
                 engine.failed(node, problem);
             }
@@ -330,7 +339,7 @@ fn perform(engine: &mut Engine, nodes: &mut impl VirtualNodes, now: Duration, ac
         } => {
             let mut line = Vec::new();
             wire::write(&mut line, id, &src, engine.node_name(node), &body);
-            nodes.deliver(node, id, line);
+            nodes.deliver(node, line);
         }
         Action::Kill(node) => nodes.kill(node),
         Action::Wipe(node) => {

@@ -8,9 +8,8 @@ use super::epilogue::Epilogue;
 use super::impact::Impact;
 use super::journal::{Journal, NetEvent, StoredEvents};
 use super::problem::{Limit, Problem, ProblemKind};
-use super::sightings::{BEFORE_START, Lookout};
 use super::traffic::Frequent;
-use super::{Engine, Hits, NodeState, Phase, Status, Warn, nanos, shorten};
+use super::{Engine, Hits, NodeState, Phase, Status, Warn, shorten};
 use crate::faults::MessageChange;
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
@@ -95,18 +94,6 @@ impl Engine {
             let kind = Limit::Work.exceeded(headline);
             self.stop(Problem::without_node(kind));
         }
-    }
-
-    /// Returns `None` unless the run follows markers.
-    #[inline]
-    pub(crate) fn lookout(&mut self, now: Duration) -> Option<Lookout<'_>> {
-        let follow = self.plan.experiment.follow.as_ref()?;
-        let time = match self.origin {
-            Some(origin) => nanos(now) - nanos(origin),
-            None if follow.during.contains(&BEFORE_START) => BEFORE_START,
-            None => return None,
-        };
-        Some(Lookout::new(follow, &mut self.sightings, time))
     }
 
     /// Truncates long results in the history, from this entry on. The schedule needs the values of

@@ -400,7 +400,10 @@ impl Engine {
         }
         match effect {
             Effect::Kill(node) | Effect::PowerLoss(node) if self.nodes[node] != NodeState::Down => {
-                self.crashes.drop_output(node);
+                let unsent = self.crashes.drop_output(node);
+                if let Some(recorder) = &mut self.step_recorder {
+                    (0..unsent).for_each(|_| recorder.note_message(node, None));
+                }
                 self.network.take_down(self.address(node));
                 self.drop_inbox(now, node);
                 Effect::Pause(node)

@@ -124,6 +124,9 @@ impl Engine {
 
         if self.admits(node, body) {
             let id = self.next_message_id();
+            if let Some(recorder) = &mut self.step_recorder {
+                recorder.note_message(node, Some(id));
+            }
             self.send(now, Role::Server, src, dest, body.into());
             self.note_sent(now, node, id, dest, body);
         }

@@ -75,7 +75,7 @@ impl Engine {
     }
 
     /// Returns the number that the next message gets.
-    pub(crate) fn next_message_id(&self) -> u64 {
+    pub(super) fn next_message_id(&self) -> u64 {
         self.network.sent()
     }
 

@@ -8,6 +8,7 @@
 //! files pass events from part to part. ARCHITECTURE.md lists the folders in their layers.
 
 pub mod clients;
+mod crash_steps;
 mod driver;
 mod effects;
 mod endless;
@@ -24,8 +25,8 @@ mod output;
 mod phases;
 mod probes;
 mod record;
+mod reports;
 mod starts;
-mod steps;
 mod watch;
 
 pub use effects::LinkState;
@@ -36,7 +37,8 @@ pub use output::{Action, Status};
 pub use phases::CALM_LATENCY;
 pub use record::hits::Hits;
 pub use record::values::{bytes, shorten};
-pub use record::{impact, journal, problem, shortcuts, sightings, stderr};
+pub use record::{impact, journal, problem, shortcuts, sightings, stderr, steps};
+pub use reports::Wanted;
 pub(crate) use watch::traffic;
 pub use watch::unread::Warn;
 pub use watch::{limits, loops};
@@ -67,6 +69,7 @@ use self::net::prompt::PromptMessages;
 use self::net::services::Services;
 use self::phases::Phase;
 use self::problem::Problem;
+use self::record::step_recorder::StepRecorder;
 use self::record::warnings::Warnings;
 use self::sightings::Sightings;
 use self::stderr::Stderr;
@@ -103,6 +106,7 @@ pub struct Engine {
     verdict: Option<Verdict>,
     stderr: Stderr,
     sightings: Sightings,
+    step_recorder: Option<Box<StepRecorder>>,
 
     // The nodes and their messages.
     network: Network<Arc<str>>,
@@ -252,6 +256,7 @@ impl Engine {
             verdict: None,
             stderr: Stderr::default(),
             sightings: Sightings::default(),
+            step_recorder: None,
             plan,
         }
     }
@@ -377,6 +382,9 @@ impl Engine {
                 .faults_mut()
                 .iter_mut()
                 .for_each(FaultPeriod::omit_services);
+        }
+        if let Some(recorder) = self.step_recorder.take() {
+            recorder.finish(&mut self.journal, nanos(self.origin.unwrap_or_default()));
         }
         let left = (0..self.threads.count()).filter_map(|thread| {
             let invoked = self.operations.get(thread)?.invoked();

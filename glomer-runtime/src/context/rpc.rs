@@ -10,7 +10,6 @@ use std::task::{self, Poll};
 use std::time::Duration;
 
 use crate::core::Core;
-use crate::hooks::TraceEvent;
 use crate::message::decode::{check_reply_type, decode_reply};
 use crate::message::read::KeptReply;
 use crate::message::{Error, Message, ReadReply};
@@ -95,7 +94,7 @@ impl<M: Message<Reply: ReadReply>> Future for Rpc<M> {
             .msg_id
             .expect("an RPC is not polled after it completed");
         let reply = task::ready!(self.core.rpcs.poll(msg_id, cx.waker()));
-        self.core.hooks.trace(|| TraceEvent::Consumed(msg_id));
+        self.core.hooks.note_result(msg_id);
         self.msg_id = None;
         Poll::Ready(reply.and_then(|reply| self.decode(&reply)))
     }
@@ -105,6 +104,7 @@ impl<M> Drop for Rpc<M> {
     fn drop(&mut self) {
         if let Some(msg_id) = self.msg_id {
             self.core.rpcs.cancel(msg_id, &self.core.timers);
+            self.core.hooks.note_cancel(msg_id);
         }
     }
 }

@@ -39,11 +39,12 @@ impl Context {
     #[track_caller]
     pub fn spawn<T, F: Future<Output = T> + ReturnsUnit<T> + 'static>(&self, future: F) {
         let location = std::panic::Location::caller();
+        let spawner = self.request.function.get();
         self.core.tasks.spawn(Task {
             future: F::as_unit(Box::pin(future)),
             request: None,
             origin: Origin {
-                kind: OriginKind::Task,
+                kind: OriginKind::Task(spawner.and_then(|function| function.origin().kind.name())),
                 file: location.file(),
                 line: location.line(),
             },

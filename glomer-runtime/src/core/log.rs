@@ -19,6 +19,8 @@ pub(crate) struct Log {
     waiting: RefCell<VecDeque<Record>>,
     size: Cell<usize>,
     keeps_all: Cell<bool>,
+    /// The new records, if the node records its steps.
+    copies: RefCell<Option<Vec<Record>>>,
     /// The errors that are older than all waiting records.
     old_errors: RefCell<Vec<Record>>,
     /// The number of dropped records since the driver last took the log.
@@ -33,6 +35,18 @@ impl Log {
     /// Lifts the limit, for a driver that takes the log whenever it [is full](Log::is_full).
     pub(crate) fn keep_all(&self) {
         self.keeps_all.set(true);
+    }
+
+    pub(crate) fn copy_records(&self, is_on: bool) {
+        self.copies.replace(is_on.then(Vec::new));
+    }
+
+    pub(crate) fn take_copies(&self) -> Vec<Record> {
+        self.copies
+            .borrow_mut()
+            .as_mut()
+            .map(std::mem::take)
+            .unwrap_or_default()
     }
 
     pub(crate) fn is_full(&self) -> bool {
@@ -68,7 +82,10 @@ impl Log {
     pub(crate) fn unhandled(&self, request: &RequestHeader, sender: Option<&str>, error: &Error) {
         let unhandled = UnhandledError {
             code: error.code(),
-            function: request.function.get().map(ToString::to_string),
+            function: request
+                .function
+                .get()
+                .map(|function| function.origin().to_string()),
             sender: sender.map(str::to_owned),
             text: error.text().replace(char::is_control, " "),
         };
@@ -79,6 +96,10 @@ impl Log {
 
     /// Logs a record at any level.
     pub(super) fn push(&self, record: Record) {
+        if let Some(copies) = &mut *self.copies.borrow_mut() {
+            copies.push(record.clone());
+        }
+
         let mut waiting = self.waiting.borrow_mut();
         let mut size = self.size.get() + size(&record);
         while size > MAX_BYTES

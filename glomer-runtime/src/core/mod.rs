@@ -33,7 +33,7 @@ pub use self::contents::{Contents, Write};
 pub(crate) use self::identity::Identity;
 use self::life::Life;
 use self::log::Log;
-pub(crate) use self::origin::{Origin, OriginKind};
+pub(crate) use self::origin::{Annotated, Origin, OriginKind};
 use self::outbox::Outbox;
 pub use self::output::{Action, Batch, Outgoing, Output, Writes};
 pub(crate) use self::request::RequestHeader;
@@ -43,7 +43,7 @@ use self::service_keys::ServiceKeys;
 use self::storage::Storage;
 pub(crate) use self::tasks::{MAX_WAITING, RunningTask, Task, Tasks};
 pub(crate) use self::timers::{ReleasedTimers, TimerAction, TimerKey, Timers};
-use crate::hooks::{Hooks, TraceEvent};
+use crate::hooks::Hooks;
 use crate::log::self_waking;
 use crate::message::{Error, Message};
 use crate::panic;
@@ -160,8 +160,7 @@ impl Core {
         self.storage.begin_step();
         self.timers.begin_step();
         self.tasks.begin_step();
-        self.hooks
-            .trace(|| TraceEvent::Step(self.tasks.spawned() as usize));
+        self.hooks.begin_step();
     }
 
     /// Runs code of the user, like [`panic::catch`]. Logs the panics that the code caught itself at any
@@ -188,7 +187,7 @@ impl Core {
         if let Err(report) = self.catch(|| drop(self.tasks.abort_step())) {
             self.log.error(format_args!("a destructor {report}"));
         }
-        self.hooks.trace(|| TraceEvent::Undone);
+        self.hooks.abort_step();
         self.timers.abort_step();
         self.outbox.abort_step();
         self.storage.abort_step();
@@ -224,7 +223,7 @@ impl Core {
     ) -> serde_json::Result<u64> {
         let msg_id = self.rpcs.next_msg_id();
         self.send(request, dest, kind, message, Some(msg_id))?;
-        self.hooks.trace(|| TraceEvent::Called(msg_id));
+        self.hooks.note_call(msg_id);
         let deadline = self.now.get().saturating_add(timeout);
         self.rpcs.add(dest, deadline, &self.timers);
         Ok(msg_id)

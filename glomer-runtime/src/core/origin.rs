@@ -14,7 +14,22 @@ pub(crate) struct Origin {
 pub(crate) enum OriginKind {
     Handler(&'static str),
     Periodic(&'static str),
-    Task,
+    /// With the name of the function that spawned it.
+    Task(Option<&'static str>),
+}
+
+/// An annotated function.
+pub(crate) trait Annotated {
+    fn origin(&self) -> Origin;
+}
+
+impl OriginKind {
+    pub(crate) fn name(self) -> Option<&'static str> {
+        match self {
+            OriginKind::Handler(name) | OriginKind::Periodic(name) => Some(name),
+            OriginKind::Task(spawner) => spawner,
+        }
+    }
 }
 
 impl fmt::Display for Origin {
@@ -22,7 +37,7 @@ impl fmt::Display for Origin {
         match self.kind {
             OriginKind::Handler(name) => write!(f, "handler `{name}`")?,
             OriginKind::Periodic(name) => write!(f, "`{name}`")?,
-            OriginKind::Task => f.write_str("task spawned")?,
+            OriginKind::Task(_) => f.write_str("task spawned")?,
         }
         write!(f, " at {}:{}", self.file, self.line)
     }

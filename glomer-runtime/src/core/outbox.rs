@@ -9,7 +9,6 @@ use serde_json::Value;
 
 use super::held::{HeldMessages, MAX_HELD_BYTES};
 use super::{Core, Output, RequestHeader, TimerAction, TimerKey, Write};
-use crate::hooks::TraceEvent;
 use crate::message::Message;
 use crate::message::write::{self, ReplyHeader};
 
@@ -196,7 +195,7 @@ impl Core {
 
     fn send_now<T, E>(&self, write: impl FnOnce(&mut Output) -> Result<T, E>) -> Result<T, E> {
         let written = write(&mut self.outbox.output.borrow_mut())?;
-        self.hooks.trace(|| TraceEvent::Sent);
+        self.hooks.note_sent();
         Ok(written)
     }
 

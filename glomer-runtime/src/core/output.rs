@@ -234,11 +234,6 @@ impl Output {
         self.step_writes = false;
     }
 
-    /// Returns the messages of the latest step.
-    pub(crate) fn step_messages(&self) -> impl Iterator<Item = Outgoing<'_>> {
-        self.messages().skip(self.step_start)
-    }
-
     /// Removes all messages and writes of the current step.
     pub(crate) fn abort_step(&mut self) {
         self.messages.truncate(self.step_start);

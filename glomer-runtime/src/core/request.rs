@@ -1,7 +1,8 @@
 //! The request that a handler handles.
 
 use std::cell::Cell;
-use std::fmt::Display;
+
+use super::origin::Annotated;
 
 /// How much memory a request keeps for the names of the next one, in bytes each.
 const KEPT: usize = 64;
@@ -17,7 +18,7 @@ pub(crate) struct RequestHeader {
     /// The scope of its handler, whose prefix the reply has.
     pub(crate) scope: Cell<usize>,
     /// The name and the position of the function that runs for it.
-    pub(crate) function: Cell<Option<&'static dyn Display>>,
+    pub(crate) function: Cell<Option<&'static dyn Annotated>>,
 }
 
 impl RequestHeader {

@@ -247,7 +247,7 @@ impl Tasks {
         self.ready.lock().running = None;
     }
 
-    pub(super) fn spawned(&self) -> u64 {
+    pub(crate) fn spawned(&self) -> u64 {
         self.waiting.borrow().spawned
     }
 

@@ -1,7 +1,7 @@
 //! Replies that a node receives: each completes its RPC, and the node ignores unknown ones.
 
 use crate::core::Core;
-use crate::hooks::TraceEvent;
+use crate::hooks::StepEnd;
 use crate::log::Level;
 use crate::message::decode::decode_error;
 use crate::message::read::{Envelope, KeptReply, RawBody};
@@ -24,9 +24,10 @@ pub(super) fn take_reply(core: &Core, envelope: &Envelope<'_>) {
     let msg_id = body.in_reply_to.and_then(|digits| digits.parse().ok());
     let awaited =
         msg_id.filter(|msg_id| core.rpcs.complete(*msg_id, Some(src), reply, &core.timers));
-    core.hooks
-        .trace(|| awaited.map_or(TraceEvent::Ignored, TraceEvent::Completed));
-    if awaited.is_none() {
+    if let Some(msg_id) = awaited {
+        core.hooks.note_reply(msg_id);
+    } else {
+        core.hooks.note_end(StepEnd::Ignored);
         core.log.add(Level::Debug, || {
             format!("ignored `{kind}` from {src}: no RPC waits for it")
         });

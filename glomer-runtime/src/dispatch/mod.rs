@@ -30,7 +30,7 @@ impl<S: 'static> Node<S> {
         }
 
         let number = self.count_line();
-        self.core.hooks.begin_line(number, line);
+        self.core.hooks.begin_line(line);
 
         let mut envelope = self.room.enter();
         match envelope.read(line) {
@@ -49,7 +49,7 @@ impl<S: 'static> Node<S> {
         // An `async` handler first runs here, and one that waited for this message continues.
         let mut polls = MAX_POLLS;
         self.run_tasks(&mut polls);
-        self.core.hooks.end_input();
+        self.end_input();
     }
 
     /// Passes a message to its RPC or its handler.

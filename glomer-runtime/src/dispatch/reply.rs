@@ -5,6 +5,7 @@ use std::borrow::Cow;
 use serde::Serialize;
 
 use crate::core::{Core, RequestHeader};
+use crate::hooks::StepEnd;
 use crate::log::Level;
 use crate::message::error_fields::ErrorFields;
 use crate::message::write::ReplyHeader;
@@ -83,6 +84,7 @@ impl Core {
 
     /// Sends `error`, if the sender of `request` expects a reply. Otherwise, logs the error.
     pub(crate) fn reply_with_error(&self, request: &RequestHeader, error: &Error) {
+        self.hooks.note_end(StepEnd::Failed);
         let src: &str = &request.src;
         let Some(msg_id) = request.msg_id() else {
             return self.log.unhandled(request, Some(src), error);

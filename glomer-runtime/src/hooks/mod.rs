@@ -4,11 +4,9 @@
 //!
 //! | call | when |
 //! | --- | --- |
-//! | `Hooks::begin_line`, `Hooks::begin_timer` | before each line of input, and each timer |
-//! | `Hooks::end_input` | after either |
-//! | `Node::note_timer` | after each timer |
-//! | `Node::note_step` | after each call of a function, and each poll of a task |
-//! | `Hooks::trace` | at each [`TraceEvent`] |
+//! | `Hooks::begin_line`, `Hooks::begin_timer`, `Node::end_input` | around each line of input, and each timer |
+//! | `Hooks::begin_step`, `Hooks::begin_poll`, `Node::note_step` | around each call of a function, and each poll of a task |
+//! | the other `Hooks::note_*` | within a step: at each message, each event of an RPC, and an end other than a return |
 //!
 //! These calls only record. Of all hooks, only `Context::choose` changes what a node does.
 
@@ -16,30 +14,33 @@ mod cases;
 mod choices;
 mod follow;
 mod holdings;
+mod recorder;
 mod report;
 mod running;
 mod shown;
 mod states;
-mod trace;
+mod step;
 mod trigger;
 
-use std::cell::{OnceCell, RefCell};
+use std::cell::{Cell, OnceCell, RefCell};
 use std::rc::Rc;
 
 pub(crate) use self::cases::Cases;
 pub(crate) use self::choices::Choices;
 pub use self::choices::{Chooser, Chosen};
-use self::follow::Following;
-pub use self::follow::{FollowedStep, FollowedTurn, SourceFunction, WHOLE_STATE, message_key};
+pub use self::follow::WHOLE_STATE;
 pub use self::holdings::{Holdings, occurrences};
+use self::recorder::Recorder;
 pub(crate) use self::report::{TurnReport, TurnReporter};
 pub use self::running::log_to_running_node;
 pub(crate) use self::shown::Shown;
 pub use self::shown::{AnyText, Show};
 pub use self::states::StateBudget;
 pub(crate) use self::states::StateChanges;
-pub use self::trace::TraceEvent;
-pub use self::trigger::FiredTimer;
+pub use self::step::{
+    Look, MessageRef, Recorded, SourceFunction, StepEnd, StepInput, StepRecord, StepReport,
+    describe_message,
+};
 pub(crate) use self::trigger::Trigger;
 
 /// The hooks of one node. Each is empty, and records nothing, until the driver turns it on.
@@ -47,9 +48,12 @@ pub(crate) use self::trigger::Trigger;
 pub(crate) struct Hooks {
     cases: OnceCell<Rc<Cases>>,
     choices: OnceCell<Rc<Choices>>,
-    events: OnceCell<RefCell<Vec<TraceEvent>>>,
-    timers: OnceCell<RefCell<Vec<FiredTimer>>>,
-    following: RefCell<Option<Box<Following>>>,
+    recorder: RefCell<Option<Box<Recorder>>>,
+    /// Whether there is a recorder. This spares each hook the borrow.
+    is_recording: Cell<bool>,
+    /// The number of messages that the node has sent. A record may begin at any time, so this always counts.
+    sent: Cell<u64>,
+    sent_before_step: Cell<u64>,
 }
 
 impl Hooks {

@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use serde::Serialize;
 
-use super::{Cases, Choices, Chooser, Chosen, FiredTimer, FollowedTurn, StateBudget, StateChanges};
+use super::{Cases, Choices, Chooser, Chosen, StateBudget, StateChanges, StepReport};
 use crate::node::AnyNode;
 
 /// The optional fields of `clock_ok`.
@@ -14,21 +14,15 @@ pub(crate) struct TurnReport<'a> {
     /// The state, if the clock asked for it and it has changed.
     #[serde(skip_serializing_if = "Option::is_none")]
     state: Option<&'a str>,
-    /// The timers that ran in the turn, if the clock asked for the state.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    timers: Vec<String>,
-    /// Likewise, the `msg_id` of each request that timed out.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    timeouts: Vec<u64>,
     /// The cases that the turn named, each with whether it was reached.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     sometimes: BTreeMap<&'static str, bool>,
     /// The options that the node asked for first in this turn.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     chosen: BTreeMap<String, Chosen>,
-    /// What the node saw of the markers that the clock named for this turn.
+    /// The steps of the turn, if the clock asked for them or named markers.
     #[serde(skip_serializing_if = "Option::is_none")]
-    followed: Option<FollowedTurn>,
+    record: Option<StepReport>,
 }
 
 /// Collects the reports of one node.
@@ -51,9 +45,6 @@ impl TurnReporter {
         };
         let hooks = &node.core.hooks;
         hooks.join_search(&reporter.cases, &reporter.choices);
-        if shows_state {
-            hooks.record_timers();
-        }
         reporter
     }
 
@@ -62,22 +53,11 @@ impl TurnReporter {
         let mut chosen = self.choices.made();
         chosen.retain(|name, _| self.reported_options.insert(name.clone()));
 
-        let mut timers = Vec::new();
-        let mut timeouts = Vec::new();
-        for timer in node.core.hooks.take_timers() {
-            match timer {
-                FiredTimer::Timeout(msg_id) => timeouts.push(msg_id),
-                FiredTimer::Other(what) => timers.push(what),
-            }
-        }
-
         TurnReport {
             state: self.states.as_mut().and_then(|states| states.change(node)),
-            timers,
-            timeouts,
             sometimes: self.cases.take(),
             chosen,
-            followed: node.core.hooks.take_followed(),
+            record: node.take_steps(),
         }
     }
 }

@@ -1,38 +1,12 @@
-//! What makes a node run in a turn: messages and timers. Explanations and diagrams name them.
+//! What makes a node run in a turn: messages and timers. A broken invariant names its trigger, even in a run that
+//! records no steps.
 
-use std::cell::RefCell;
-use std::fmt;
-
-use super::{Hooks, TraceEvent};
-use crate::core::TimerAction;
+use super::step::{SourceFunction, StepInput, describe_message};
 use crate::message::read;
 use crate::node::Node;
 
-/// The maximum length of a body in the description of a trigger, in characters.
+/// The maximum length of a body in a description, in characters.
 const BODY: usize = 120;
-
-/// The maximum number of timers that wait for the driver.
-const MAX_TIMERS: usize = 1_000;
-
-/// A timer that a node ran.
-#[derive(Clone, Debug)]
-pub enum FiredTimer {
-    /// The timeout of the request with this `msg_id`.
-    Timeout(u64),
-    /// Any other timer, in words.
-    Other(String),
-}
-
-impl fmt::Display for FiredTimer {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            FiredTimer::Timeout(msg_id) => {
-                write!(f, "the timeout of its request with msg_id {msg_id}")
-            }
-            FiredTimer::Other(what) => f.write_str(what),
-        }
-    }
-}
 
 /// A message or a timer that made a node run.
 pub(crate) enum Trigger {
@@ -48,75 +22,58 @@ pub(crate) enum Trigger {
     Sleep,
 }
 
-impl Hooks {
-    /// Makes the node keep a description of each timer that runs, for [`take_timers`](Self::take_timers).
-    pub(crate) fn record_timers(&self) {
-        self.timers.get_or_init(RefCell::default);
+impl<S: 'static> Node<S> {
+    /// Describes a trigger, with the function that ran.
+    pub(crate) fn describe(&self, trigger: &Trigger) -> Option<String> {
+        let (input, function) = match trigger {
+            Trigger::Message(line) => {
+                let Ok(envelope) = read::read(line) else {
+                    return Some("a line that is not a message".to_owned());
+                };
+                return Some(describe_message(
+                    body(line),
+                    &envelope.src,
+                    self.handler_of(line).as_ref(),
+                ));
+            }
+            Trigger::Timer(line) => (
+                StepInput::Timer(body(line).to_owned()),
+                self.handler_of(line),
+            ),
+            Trigger::Every(index) => {
+                let origin = self.registry.every[*index].function.origin();
+                (StepInput::Periodic, Some(SourceFunction::new(origin)))
+            }
+            &Trigger::Timeout(msg_id) => (
+                StepInput::Timeout {
+                    msg_id,
+                    request: None,
+                },
+                None,
+            ),
+            Trigger::Sleep => (StepInput::Sleep, None),
+        };
+        input.describe_timer(function.as_ref())
     }
 
-    /// Takes the timers that ran since the last call.
-    pub(crate) fn take_timers(&self) -> Vec<FiredTimer> {
-        self.timers.get().map(RefCell::take).unwrap_or_default()
-    }
-
-    pub(crate) fn begin_timer(&self, action: &TimerAction) {
-        self.follow_timer(action);
-        if let Some(timers) = self.timers.get() {
-            self.trace(|| TraceEvent::Timer(timers.borrow().len()));
+    fn handler_of(&self, line: &[u8]) -> Option<SourceFunction> {
+        let body = read::read(line).ok()?.body;
+        if body.in_reply_to.is_some() {
+            return None;
         }
+        let handler = self.registry.handler(body.kind.as_deref()?)?;
+        Some(SourceFunction::new(handler.function.origin()))
     }
 }
 
-impl<S: 'static> Node<S> {
-    /// Notes a timer that has run.
-    pub(crate) fn note_timer(&self, trigger: &Trigger) {
-        if let Some(timers) = self.core.hooks.timers.get()
-            && timers.borrow().len() < MAX_TIMERS
-        {
-            timers.borrow_mut().push(match trigger {
-                Trigger::Timeout(msg_id) => FiredTimer::Timeout(*msg_id),
-                other => FiredTimer::Other(self.describe(other)),
-            });
-        }
-    }
+pub(super) fn body(line: &[u8]) -> &str {
+    let text = str::from_utf8(line).unwrap_or_default();
+    read::body_text(text).unwrap_or(text)
+}
 
-    /// Describes a trigger, with the function that ran.
-    pub(crate) fn describe(&self, trigger: &Trigger) -> String {
-        match trigger {
-            Trigger::Message(line) => self.describe_line(line, false),
-            Trigger::Timer(line) => self.describe_line(line, true),
-            Trigger::Every(index) => format!(
-                "the periodic function {}",
-                self.registry.every[*index].function
-            ),
-            Trigger::Timeout(msg_id) => FiredTimer::Timeout(*msg_id).to_string(),
-            Trigger::Sleep => "the end of a sleep or timeout".to_owned(),
-        }
-    }
-
-    fn describe_line(&self, line: &[u8], is_timer: bool) -> String {
-        let Ok(envelope) = read::read(line) else {
-            return "a line that is not a message".to_owned();
-        };
-        let text = String::from_utf8_lossy(line);
-        let whole = read::body_text(&text).unwrap_or(&text);
-        let mut body: String = whole.chars().take(BODY).collect();
-        if body.len() < whole.len() {
-            body.push('…');
-        }
-        let what = if is_timer {
-            format!("the timer {body}")
-        } else {
-            format!("the message {body} from {}", envelope.src)
-        };
-        let kind = if envelope.body.in_reply_to.is_none() {
-            envelope.body.kind.as_deref()
-        } else {
-            None
-        };
-        match kind.and_then(|kind| self.registry.handler(kind)) {
-            Some(handler) => format!("{what} ({})", handler.function),
-            None => what,
-        }
+pub(super) fn excerpt(body: &str) -> String {
+    match body.char_indices().nth(BODY) {
+        Some((end, _)) => format!("{}…", &body[..end]),
+        None => body.to_owned(),
     }
 }

@@ -21,5 +21,8 @@ pub(crate) fn record(task: &str) -> Record {
          channels and timers stall after 128 uses; in a long computation, yield with \
          `cx.sleep(Duration::ZERO).await`"
     );
-    Record::new(Level::Warn, text)
+    Record {
+        is_self_waking: true,
+        ..Record::new(Level::Warn, text)
+    }
 }

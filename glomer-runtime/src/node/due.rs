@@ -6,7 +6,7 @@ use std::vec;
 
 use super::{MAX_POLLS, Node};
 use crate::core::{RunningTask, TimerAction, TimerKey};
-use crate::hooks::{TraceEvent, Trigger};
+use crate::hooks::Trigger;
 use crate::message::{Error, read};
 
 /// The timers that a node has yet to run in this turn.
@@ -74,11 +74,13 @@ impl<S: 'static> Node<S> {
             return None;
         }
         let action = self.core.timers.take(key)?;
-        self.core.hooks.begin_timer(&action);
+        self.core
+            .hooks
+            .begin_timer(&action, self.core.life.is_ready());
         let trigger = self.run_timer(key, action);
         self.run_tasks(&mut due.polls);
-        self.core.hooks.end_input();
-        trigger.inspect(|trigger| self.note_timer(trigger))
+        self.end_input();
+        trigger
     }
 
     fn run_timer(&mut self, key: TimerKey, action: TimerAction) -> Option<Trigger> {
@@ -130,7 +132,7 @@ impl<S: 'static> Node<S> {
         let is_init = self.core.life.init_task() == Some(number);
 
         self.core.begin_step();
-        self.core.hooks.trace(|| TraceEvent::Poll(number as usize));
+        self.core.hooks.begin_poll(number);
         let progress = self.core.catch(|| {
             let progress = running.poll();
             if !is_init {
@@ -140,7 +142,10 @@ impl<S: 'static> Node<S> {
         });
 
         match progress {
-            Ok(Poll::Pending) => self.core.park(running),
+            Ok(Poll::Pending) => {
+                self.core.hooks.note_wait(number);
+                self.core.park(running);
+            }
             Ok(Poll::Ready(())) if is_init => self.continue_init(),
             Ok(Poll::Ready(())) => {}
             Err(report) => {

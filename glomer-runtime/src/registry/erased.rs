@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use super::function::{Every, Handler, Period, Senders};
 use crate::context::{Context, Shared};
-use crate::core::Origin;
+use crate::core::Annotated;
 use crate::dispatch::{Call, Tick};
 use crate::hooks::{Show, Shown};
 use crate::message::read::RawBody;
@@ -64,17 +64,11 @@ impl<S: 'static> AnyShared for Shared<S> {
 }
 
 /// A [`Handler`] with any state type.
-pub(crate) trait AnyHandler: Display + Sync {
-    fn origin(&self) -> Origin;
-
+pub(crate) trait AnyHandler: Annotated + Display + Sync {
     fn call(&'static self, context: &Context, state: &dyn Any, body: &RawBody<'_>);
 }
 
 impl<S> AnyHandler for Handler<S> {
-    fn origin(&self) -> Origin {
-        Handler::origin(self)
-    }
-
     fn call(&'static self, context: &Context, state: &dyn Any, body: &RawBody<'_>) {
         context.request.function.set(Some(self));
         if self.from != Senders::Any
@@ -105,9 +99,7 @@ fn check_sender(context: &Context, from: Senders, message: &str) -> Result<(), E
 }
 
 /// An [`Every`] with any state type.
-pub(crate) trait AnyEvery: Display + Sync {
-    fn origin(&self) -> Origin;
-
+pub(crate) trait AnyEvery: Annotated + Display + Sync {
     /// Returns the period if it is a literal without jitter.
     fn fixed_period(&self) -> Option<Duration>;
 
@@ -118,10 +110,6 @@ pub(crate) trait AnyEvery: Display + Sync {
 }
 
 impl<S> AnyEvery for Every<S> {
-    fn origin(&self) -> Origin {
-        Every::origin(self)
-    }
-
     fn fixed_period(&self) -> Option<Duration> {
         match self.period {
             Period::Fixed(period) => Some(period),

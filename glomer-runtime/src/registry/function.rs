@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use crate::core::{Origin, OriginKind};
+use crate::core::{Annotated, Origin, OriginKind};
 use crate::dispatch::{Call, Tick};
 use crate::hooks::Show;
 
@@ -70,8 +70,8 @@ pub struct Handler<S: 'static> {
     pub run: fn(Call<'_, S>),
 }
 
-impl<S> Handler<S> {
-    pub(super) fn origin(&self) -> Origin {
+impl<S> Annotated for Handler<S> {
+    fn origin(&self) -> Origin {
         let Location { file, line } = self.location;
         let kind = OriginKind::Handler(self.name);
         Origin { kind, file, line }
@@ -104,8 +104,8 @@ pub struct Every<S: 'static> {
     pub run: fn(Tick<'_, S>),
 }
 
-impl<S> Every<S> {
-    pub(super) fn origin(&self) -> Origin {
+impl<S> Annotated for Every<S> {
+    fn origin(&self) -> Origin {
         let Location { file, line } = self.location;
         let kind = OriginKind::Periodic(self.name);
         Origin { kind, file, line }

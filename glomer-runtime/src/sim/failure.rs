@@ -8,7 +8,7 @@ use super::history::Operation;
 use super::invariant::Violation;
 use super::journal::Journal;
 use super::outages::Outage;
-use crate::hooks::FiredTimer;
+use crate::hooks::StepRecord;
 
 /// A cluster whose test fails.
 #[derive(Debug)]
@@ -28,8 +28,8 @@ pub struct FailedCluster<'a> {
     pub outages: Vec<Outage>,
     /// The last changes of states: their time, the index of the node, and its state as text.
     pub states: Vec<(Duration, usize, String)>,
-    /// The last timers that nodes ran: their time, the index of the node, and the timer.
-    pub timers: Vec<(Duration, usize, FiredTimer)>,
+    /// The last steps of timers: their time, the index of the node, and the record.
+    pub timers: Vec<(Duration, usize, StepRecord)>,
     /// The last crashes: their time, the index of the node, and its lost writes and messages.
     pub crashes: Vec<(Duration, usize, Crash)>,
     /// The invariant that broke, if one did.

@@ -7,8 +7,7 @@ use super::latency::{Latency, nanos};
 use super::program::Program;
 use crate::core::{Contents, Output};
 use crate::hooks::{
-    Cases, Choices, Chooser, Chosen, FiredTimer, FollowedTurn, Hooks, StateBudget, StateChanges,
-    TraceEvent, Trigger,
+    Cases, Choices, Chooser, Chosen, Recorded, StateBudget, StateChanges, StepReport, Trigger,
 };
 use crate::line_limit;
 use crate::log::{Level, Record};
@@ -276,7 +275,7 @@ impl Host {
             started.set_disk(member.disk.contents().clone());
         }
         if self.state_budget.is_some() {
-            started.core.hooks.record_timers();
+            started.record_steps(Recorded::All, &[]);
         }
         member.states = self.state_budget.map(StateChanges::new);
         member.node = Some(started);
@@ -625,13 +624,15 @@ impl Host {
         self.members[node].node.as_ref().map(AnyNode::state_type)
     }
 
-    fn hooks(&self, node: usize) -> Option<&Hooks> {
-        Some(&self.members[node].node.as_ref()?.core.hooks)
-    }
-
     /// Describes a trigger of a node, unless the node is down.
     pub(super) fn describe(&self, node: usize, trigger: &Trigger) -> Option<String> {
-        Some(self.members[node].node.as_ref()?.describe(trigger))
+        self.members[node].node.as_ref()?.describe(trigger)
+    }
+
+    pub(super) fn note_violation(&self, node: usize) {
+        if let Some(running) = &self.members[node].node {
+            running.core.hooks.note_violation();
+        }
     }
 
     pub(super) fn set_observer(&mut self, observer: impl Observer) {
@@ -740,20 +741,12 @@ pub trait HostExt {
     /// Takes the last end of a node.
     fn take_crash(&mut self, node: usize) -> Option<Crash>;
 
-    /// Takes the timers that a node has run, if the host follows states.
-    fn take_timers(&mut self, node: usize) -> Vec<FiredTimer>;
+    /// Sets which of its next steps a running node records, and which markers it follows in them. If the host follows
+    /// states, a node records from its start.
+    fn record_steps(&mut self, node: usize, recorded: Recorded, markers: &[u64]);
 
-    /// Traces a node that has just started, until it ends.
-    fn trace(&mut self, node: usize);
-
-    /// Takes the new events of a traced node.
-    fn take_trace(&mut self, node: usize) -> Vec<TraceEvent>;
-
-    /// Lets a running node follow these markers. Without markers, the node stops following.
-    fn follow(&mut self, node: usize, markers: &[u64]);
-
-    /// Takes what a node has seen of its markers.
-    fn take_followed(&mut self, node: usize) -> Option<FollowedTurn>;
+    /// Takes the new steps of a node that records them.
+    fn take_steps(&mut self, node: usize) -> Option<StepReport>;
 
     /// Returns the states of up to five nodes as text, each truncated to 16,384 characters, with their names. The
     /// states of the `first` nodes come first. Of more nodes, those with different states take precedence.
@@ -797,28 +790,15 @@ impl HostExt for Host {
         self.members[node].crash.take()
     }
 
-    fn trace(&mut self, node: usize) {
-        if let Some(hooks) = self.hooks(node) {
-            hooks.turn_trace_on();
-        }
-    }
-
-    fn take_trace(&mut self, node: usize) -> Vec<TraceEvent> {
-        self.hooks(node).map(Hooks::take_trace).unwrap_or_default()
-    }
-
-    fn follow(&mut self, node: usize, markers: &[u64]) {
+    fn record_steps(&mut self, node: usize, recorded: Recorded, markers: &[u64]) {
         if let Some(running) = &self.members[node].node {
-            running.follow(markers);
+            running.record_steps(recorded, markers);
         }
     }
 
-    fn take_followed(&mut self, node: usize) -> Option<FollowedTurn> {
-        self.hooks(node)?.take_followed()
-    }
-
-    fn take_timers(&mut self, node: usize) -> Vec<FiredTimer> {
-        self.hooks(node).map(Hooks::take_timers).unwrap_or_default()
+    #[inline]
+    fn take_steps(&mut self, node: usize) -> Option<StepReport> {
+        self.members[node].node.as_ref()?.take_steps()
     }
 
     fn state_excerpts(&self, first: &[usize]) -> Vec<(String, String)> {

@@ -178,6 +178,9 @@ impl Invariant {
     pub fn check(&mut self, host: &Host, now: Duration, node: usize) -> Result<(), Violation> {
         let checked = crate::panic::catch_parts(|| (self.check)(host, now, node));
         self.checked += u64::from(checked != Ok(false));
+        if checked.is_err() {
+            host.note_violation(node);
+        }
         checked.map(drop).map_err(|(message, place)| Violation {
             message,
             place,

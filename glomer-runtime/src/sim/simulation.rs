@@ -29,7 +29,7 @@ use super::warning::warn;
 use super::world::World;
 use super::{check, search};
 use crate::core::{Action, Outgoing, Output};
-use crate::hooks::FiredTimer;
+use crate::hooks::StepRecord;
 use crate::log::{Level, Record};
 use crate::message::decode::decode_error;
 use crate::message::read::Envelope;
@@ -113,8 +113,8 @@ pub(super) struct Simulation {
     pub(super) log: VecDeque<(Duration, Address, Record)>,
     /// The last changes of states, with the indices of their nodes.
     changed_states: VecDeque<(Duration, usize, String)>,
-    /// The last timers that nodes ran, with the indices of their nodes.
-    timers: VecDeque<(Duration, usize, FiredTimer)>,
+    /// The last steps of timers, with the indices of their nodes.
+    timers: VecDeque<(Duration, usize, StepRecord)>,
     /// The last ends of nodes, with the indices of the nodes.
     crashes: VecDeque<(Duration, usize, Crash)>,
     violation: Option<Violation>,
@@ -529,7 +529,12 @@ impl Simulation {
     /// Sends the messages of a node, and records its log.
     pub(super) fn collect_output(&mut self, index: usize) {
         let src = self.members[index];
-        for timer in self.host.take_timers(index) {
+        let steps = self
+            .host
+            .take_steps(index)
+            .into_iter()
+            .flat_map(|report| report.steps);
+        for timer in steps.filter(|step| step.input.is_timer()) {
             if self.timers.len() == KEPT_STATES {
                 self.timers.pop_front();
             }

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::input::{Input, Line};
 use super::stderr::Stderr;
 use super::stdout::{BoxError, OUTPUT_BATCH, Stdout, ends};
-use crate::hooks::{Chooser, TurnReport, TurnReporter};
+use crate::hooks::{Chooser, Recorded, TurnReport, TurnReporter};
 use crate::log::excerpt;
 use crate::node::AnyNode;
 use crate::sim::disk::{DiskModel, DiskReport};
@@ -47,6 +47,8 @@ struct TurnBody {
     draws_by_time: bool,
     #[serde(default)]
     follow: Vec<u64>,
+    #[serde(default)]
+    record: Recorded,
     disk: Option<DiskModel>,
     /// The time of the run, which a skewed clock does not show.
     #[serde(default)]
@@ -142,7 +144,7 @@ pub(super) fn serve(
     let mut now = Duration::ZERO;
     let mut lines = Vec::new();
     while let Some(turn) = next_turn(input)? {
-        node.follow(&turn.follow);
+        node.record_steps(turn.record, &turn.follow);
         now = now.max(Duration::from_nanos(turn.now).saturating_sub(greeting.origin));
 
         if !turn.crash {

@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use glomer_checkers_core::internal::shortened;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::drivers::unhandled::ErrorEvent;
-use glomer_engine::internal::engine::sightings::Seen;
 use glomer_runtime::internal::SourceFunction;
 use serde::{Deserialize, Serialize};
 
@@ -101,18 +100,18 @@ pub(crate) struct RestartChanges {
 impl Stall {
     /// Reads a replay, for this stuck node and the messages with these numbers.
     pub(crate) fn new(replay: &Run, stuck: &str, messages: &[u64]) -> Stall {
-        let sightings = &replay.sightings;
-        let mut handlers = BTreeMap::new();
-        for sighting in &sightings.all {
-            if let Seen::Step(step) = &sighting.seen
-                && let Some((id, function)) = step.message.zip(step.function.as_ref())
-                && messages.contains(&id)
-            {
-                handlers.entry(id).or_insert_with(|| function.clone());
-            }
-        }
+        let steps = &replay.journal.steps;
+        let handler = |id: &u64| {
+            Some((
+                *id,
+                steps
+                    .handlers_of(*id)
+                    .find_map(|step| step.function.clone())?,
+            ))
+        };
+        let handlers = messages.iter().filter_map(handler).collect();
 
-        let restarts = sightings.restarts.iter().map(|(&node, restart)| {
+        let restarts = replay.sightings.restarts.iter().map(|(&node, restart)| {
             let changes = differences::between(&restart.states.each_ref().map(String::as_str));
             let short = |text: &str| shortened(text, MAX_CHARS);
             let fields = changes.iter().take(MAX_CHANGES);
@@ -121,7 +120,7 @@ impl Stall {
             RestartChanges {
                 node: replay.schedule.nodes[node].clone(),
                 time: restart.time,
-                function: restart.function.clone(),
+                function: restart.step.and_then(|step| steps[step].function.clone()),
                 fields: fields.collect(),
                 left_out: changes.len().saturating_sub(MAX_CHANGES),
             }

@@ -21,9 +21,9 @@ use glomer_runtime::driver::is_client;
 
 use super::experiments::{Cause, RestartChanges, TurnLog};
 use super::index::store_calls::StoreCall;
-use super::index::traffic::Message;
 use crate::checks::Symptom;
 use crate::checks::answers::Answers;
+use crate::trace::Message;
 
 /// Something that happened in a failed run. Times are in ns.
 pub(crate) enum Fact<'a> {
@@ -71,8 +71,8 @@ pub(crate) enum Evidence<'a> {
     Loop(&'a Loop),
     /// The last message on behalf of an operation until a time, and the last RPC without a reply.
     LastEvent {
-        message: &'a Message<'a>,
-        unanswered: Option<&'a Message<'a>>,
+        message: &'a Message,
+        unanswered: Option<&'a Message>,
         until: i64,
     },
     /// The write that a stuck node lacks, and the node that got it.
@@ -188,19 +188,19 @@ pub(crate) enum Suspect<'a> {
     StaleReads(Vec<StaleRead>),
     CopiedRequest(Box<CopiedRequest>),
     Timeout {
-        request: &'a Message<'a>,
-        reply: Option<&'a Message<'a>>,
+        request: &'a Message,
+        reply: Option<&'a Message>,
         time: i64,
     },
     /// A node handled a message at both times.
     Copy {
-        message: &'a Message<'a>,
+        message: &'a Message,
         times: [i64; 2],
     },
     /// A message arrived at this time, after a newer one.
     Overtaken {
-        old: &'a Message<'a>,
-        new: &'a Message<'a>,
+        old: &'a Message,
+        new: &'a Message,
         time: i64,
     },
 }

@@ -1,12 +1,12 @@
 //! The change to a message with which a failing run is valid.
 
 use glomer_checkers_core::internal::{ReasonExt, Subject};
-use glomer_engine::faults::plan::Plan;
 use glomer_engine::faults::{ChangedFate, MessageChange};
 use glomer_engine::internal::drivers::run::Run;
 
 use crate::explanation::Explanation;
-use crate::explanation::index::traffic::{Message, Traffic};
+use crate::judge::Trial;
+use crate::trace::{Message, Trace};
 
 /// A change to a message after which a run is valid, and the sentence that says so.
 #[derive(Clone, Debug)]
@@ -20,7 +20,7 @@ pub struct SavingChange {
 
 impl SavingChange {
     /// Returns the change that gives a message the other fate. `number` is its number on its link.
-    fn new(message: &Message<'_>, number: u64) -> SavingChange {
+    fn new(message: &Message, number: u64) -> SavingChange {
         let (fate, outcome) = if message.is_dropped() {
             (ChangedFate::Deliver, "arrives")
         } else {
@@ -41,9 +41,9 @@ impl SavingChange {
     }
 
     /// Returns the change with this text, which an earlier search found for a stored run.
-    pub fn named(run: &Run, plan: &Plan, text: &str) -> Option<SavingChange> {
-        let traffic = Traffic::new(run, plan, |_| true);
-        let all = changes(run, &traffic, 0..traffic.messages.len());
+    pub fn named(trial: &Trial, text: &str) -> Option<SavingChange> {
+        let trace = trial.trace();
+        let all = changes(&trial.run, &trace, 0..trace.messages.len());
         all.into_iter()
             .find(|saving| saving.change.to_string() == text)
     }
@@ -63,12 +63,12 @@ impl SavingChange {
 /// Returns the changes to those of these messages that go from one node to another.
 pub(crate) fn changes(
     run: &Run,
-    traffic: &Traffic<'_>,
+    trace: &Trace,
     indices: impl Iterator<Item = usize>,
 ) -> Vec<SavingChange> {
     let is_node = |name: &str| run.schedule.nodes.iter().any(|node| node == name);
     let numbers = run.journal.numbers_on_links();
-    let messages = indices.map(|index| &traffic.messages[index]);
+    let messages = indices.map(|index| &trace.messages[index]);
     messages
         .filter(|message| run.epilogue.cut.is_none_or(|cut| message.sent.time <= cut))
         .filter(|message| is_node(&message.sent.src) && is_node(&message.sent.dest))

@@ -3,6 +3,7 @@
 use std::io;
 
 use glomer_engine::faults::plan::Plan;
+use glomer_runtime::internal::Recorded;
 
 use super::limits::Hosting;
 use crate::case::Case;
@@ -43,6 +44,16 @@ impl Purpose<'_> {
             Purpose::Seed(_, detail) | Purpose::Repetition(_, detail) => detail,
             Purpose::Verdict(_) | Purpose::Experiment => Detail::Checks,
             Purpose::Page => Detail::States,
+        }
+    }
+
+    /// Returns the steps that processes report. Only a failure needs all, so it gets them from its repetition.
+    pub fn steps(self) -> Recorded {
+        match self {
+            Purpose::Page => Recorded::All,
+            Purpose::Repetition(first, _) if first.has_failed() => Recorded::All,
+            _ if self.detail() == Detail::States => Recorded::Timers,
+            _ => Recorded::Nothing,
         }
     }
 }

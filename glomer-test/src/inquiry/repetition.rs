@@ -1,5 +1,5 @@
-//! Runs a seed a second time. That one run shows whether the nodes are deterministic, and records their states if the
-//! first run lacks them.
+//! Runs a seed a second time. That one run shows whether the nodes are deterministic, and records the states and steps that the
+//! first run lacks.
 
 use std::io;
 use std::time::Duration;
@@ -68,6 +68,9 @@ pub fn check(lab: &Lab<'_>, mut inquiry: Inquiry, wants_states: bool) -> Inquiry
         inquiry.unrepeatable = Some(why);
     } else if needs_states {
         inquiry.trial = with_states(inquiry.trial, second);
+    } else if inquiry.trial.logs.has_states && !second.run.journal.steps.is_empty() {
+        inquiry.trial.run.journal.steps = second.run.journal.steps;
+        inquiry.trial.trace.take();
     }
     inquiry
 }
@@ -122,6 +125,7 @@ fn with_states(mut first: Trial, second: Recording) -> Trial {
     let explains_itself = first.run.explains_itself() && second.run.explains_itself();
     first.logs = second.logs;
     first.run.journal = second.run.journal;
+    first.trace.take();
     first.run.last_states = second.run.last_states;
     if !explains_itself {
         return first;

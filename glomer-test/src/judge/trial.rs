@@ -1,5 +1,7 @@
 //! A run with its findings and its verdict. It has no words yet, and shrinking needs no more.
 
+use std::sync::{Arc, OnceLock};
+
 use glomer_checkers_core::internal::{ReasonExt, Topic};
 use glomer_checkers_core::verdict::Validity;
 use glomer_engine::faults::plan::Plan;
@@ -16,6 +18,7 @@ use crate::checks::answers::{Answers, Lack, Missing};
 use crate::checks::finding::{Finding, Identity, Kind};
 use crate::checks::verdicts::{Verdicts, check_run};
 use crate::checks::{self, FailedCheck};
+use crate::trace::Trace;
 
 /// What happened in a run, and its verdict.
 #[derive(Debug)]
@@ -38,6 +41,8 @@ pub struct Trial {
     pub(crate) answers: Answers,
     pub(crate) rules: Rules,
     pub(crate) judgement: Judgement,
+    /// Who changes the journal or the findings must empty this.
+    pub(crate) trace: OnceLock<Arc<Trace>>,
 }
 
 impl Trial {
@@ -59,6 +64,7 @@ impl Trial {
             findings,
             answers,
             rules,
+            trace: OnceLock::new(),
         }
     }
 
@@ -83,6 +89,7 @@ impl Trial {
     #[must_use]
     pub fn with_findings(mut self, last: impl IntoIterator<Item = Finding>) -> Trial {
         self.findings.extend(last);
+        self.trace.take();
         self.judgement = judge(&kinds(&self.findings), &self.answers, self.rules);
         self
     }

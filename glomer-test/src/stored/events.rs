@@ -1,14 +1,15 @@
 //! `events.jsonl.gz`: the messages, timers, faults, logs and states of a run, one line of JSON for each event.
 //!
 //! `docs/formats.md` describes the lines. The file has the faults, the messages in their order, the
-//! timers, the crashes, and then the log and the states of one node after the other. So a reader holds only one
+//! timers, the steps, the crashes, and then the log and the states of one node after the other. So a reader holds only one
 //! node in memory. In version 1, the faults follow the timers, and readers derive their changes and the operations of
 //! requests from the history.
 //!
 //! These details are not in that document:
 //!
-//! - In a `Test`, a node's message has its causes: `"because": {"messages": [7], "timer": 2}` names the message with
-//!   id 7, and the file's third timer. The `receive` of a reply that no RPC waited for has `"ignored": true`.
+//! - `step` has the fields of [`Step`]. Its `timers` count the file's timers from 0.
+//! - Version 2 has no steps. In a `Test`, its `send` has `"because": {"messages": [7], "timer": 2}`, and the `receive`
+//!   of a reply that no RPC waited for has `"ignored": true`. Readers make a step of each.
 //! - `crash` has the fields of [`Crash`]. Its `cause` is `kill`, `power-loss`, `failed-disk`, `panic` or `wipe`. The
 //!   crash came right after the step `after`, or right before it if that step is a `sync`. `Test` and `Cluster` record
 //!   every crash, but the command records only those that interrupt a turn or drop unsynced writes.
@@ -29,11 +30,12 @@ use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::internal::LineLimit;
-use glomer_engine::internal::engine::journal::{Cause, EventKind, Journal, NetEvent};
+use glomer_engine::internal::engine::journal::{EventKind, Journal, NetEvent, TimerEvent};
+use glomer_engine::internal::engine::steps::Step;
 use glomer_engine::internal::period::{Amount, Change, FaultPeriod};
 use glomer_engine::internal::version;
 use glomer_runtime::driver::NodeName;
-use glomer_runtime::internal::FiredTimer;
+use glomer_runtime::internal::{StepEnd, StepInput};
 use glomer_runtime::sim::{Crash, Dropped};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
@@ -45,13 +47,15 @@ use super::node_output::NodeOutput;
 /// Name of the file.
 pub const FILE: &str = "events.jsonl.gz";
 /// Version of its format, which the first line states.
-const VERSION: u64 = 2;
+const VERSION: u64 = 3;
 
 /// Maximum size of all lines that a reader holds in memory, in bytes.
 const MAX_BYTES: usize = 512 << 20;
 
 /// Earlier versions stored the `msg_id` of a timeout only behind these words.
 const FORMER_TIMEOUT: &str = "the timeout of its request with msg_id ";
+/// Likewise, that a timer is periodic.
+const FORMER_PERIODIC: &str = "the periodic function ";
 
 /// The names of network events, with the cause of a drop.
 const KINDS: [(EventKind, &str, Option<&str>); 6] = [
@@ -81,10 +85,14 @@ struct Line<'a> {
     id: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     operation: Option<usize>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    because: Option<Cause>,
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[serde(skip_serializing)]
+    because: Option<FormerCause>,
+    #[serde(default, skip_serializing)]
     ignored: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    periodic: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    step: Option<Cow<'a, Step>>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     late: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -115,6 +123,13 @@ struct Line<'a> {
     replaces: Option<(usize, usize)>,
     #[serde(skip_serializing_if = "Option::is_none")]
     text: Option<Cow<'a, str>>,
+}
+
+/// Why a node sent a message, in version 2.
+#[derive(Deserialize)]
+struct FormerCause {
+    messages: Vec<u64>,
+    timer: Option<usize>,
 }
 
 /// The sender, the receiver and the body of each message that was sent and has not ended. The line of
@@ -156,9 +171,20 @@ pub fn write(dir: &Path, journal: &Journal, nodes: &[String], logs: &Path) -> io
             let line = Line {
                 event: "timer",
                 msg_id: timer.timed_out,
+                periodic: timer.is_periodic,
                 time: Some(timer.time),
                 node: Some(timer.node.as_str().into()),
                 text: Some(timer.what.as_str().into()),
+                ..Line::default()
+            };
+            write_line(&mut out, &line)?;
+        }
+        for step in journal.steps.iter() {
+            let line = Line {
+                event: "step",
+                time: Some(step.time),
+                node: Some(step.node.as_str().into()),
+                step: Some(Cow::Borrowed(step)),
                 ..Line::default()
             };
             write_line(&mut out, &line)?;
@@ -198,12 +224,6 @@ fn network_line<'a>(journal: &Journal, event: &'a NetEvent, in_flight: &mut InFl
         } else {
             None
         },
-        because: if event.kind == EventKind::Send {
-            journal.causes.sent.get(&event.id).cloned()
-        } else {
-            None
-        },
-        ignored: event.kind == EventKind::Recv && journal.causes.ignored.contains(&event.id),
         late: event.is_late,
         cause,
         ..Line::default()
@@ -278,6 +298,7 @@ pub fn read(dir: &Path, logs: Option<&Path>) -> io::Result<Events> {
         in_flight: InFlight::new(),
         node: None,
         held: 0,
+        version: VERSION,
         logs,
     };
     let read = File::open(&path)
@@ -292,13 +313,13 @@ struct Reader<'a> {
     node: Option<(NodeName, NodeOutput)>,
     /// Approximate size of all data in memory apart from network events, in bytes.
     held: usize,
+    version: u64,
     logs: Option<&'a Path>,
 }
 
 impl Reader<'_> {
     fn read(mut self, mut input: impl BufRead) -> io::Result<Events> {
         let mut text = String::new();
-        let mut has_causes = false;
         let mut has_amounts = false;
 
         for number in 1_u64.. {
@@ -313,8 +334,8 @@ impl Reader<'_> {
                 |error: io::Error| io::Error::new(error.kind(), format!("line {number}: {error}"));
             match (number, read.map_err(damaged)?) {
                 (1, _) => {
-                    has_causes =
-                        version::check(&text, VERSION).map_err(|error| in_line(error.into()))? > 1
+                    self.version =
+                        version::check(&text, VERSION).map_err(|error| in_line(error.into()))?
                 }
                 (_, 0) => break,
                 _ => {
@@ -333,7 +354,7 @@ impl Reader<'_> {
         let journal = self.loader.finish()?;
         Ok(Events {
             journal,
-            has_causes,
+            has_causes: self.version > 1,
             has_amounts,
         })
     }
@@ -355,16 +376,29 @@ impl Reader<'_> {
             }
             "timer" => {
                 self.held += bytes;
-                let what = needed(line.text, "text")?.into_owned();
-                let msg_id = line
-                    .msg_id
-                    .or_else(|| what.strip_prefix(FORMER_TIMEOUT)?.parse().ok());
-                self.loader.journal.add_timer(
+                let what = needed(line.text, "text")?;
+                let mut timer = TimerEvent::new(
                     needed(line.time, "time")?,
-                    needed(line.node, "node")?.into_owned(),
-                    &msg_id.map_or(FiredTimer::Other(what), FiredTimer::Timeout),
+                    &needed(line.node, "node")?,
+                    &what,
                 );
+                timer.timed_out = line.msg_id;
+                timer.is_periodic = line.periodic;
+                if self.version < 3 {
+                    let in_words = || what.strip_prefix(FORMER_TIMEOUT)?.parse().ok();
+                    timer.timed_out = timer.timed_out.or_else(in_words);
+                    timer.is_periodic = what.starts_with(FORMER_PERIODIC);
+                }
+                self.loader.journal.add_timer(timer);
             }
+            "step" => self.add_step(
+                Step {
+                    time: needed(line.time, "time")?,
+                    node: needed(line.node, "node")?.into_owned(),
+                    ..needed(line.step, "step")?.into_owned()
+                },
+                bytes,
+            ),
             "crash" => {
                 self.held += bytes;
                 self.loader.journal.add_crash(
@@ -408,16 +442,34 @@ impl Reader<'_> {
             self.loader.journal.add_request(id, operation);
         }
         if let Some(cause) = &line.because {
-            self.held += 96 + 8 * cause.messages.len();
-            self.loader.journal.causes.sent.insert(id, cause.clone());
+            let step = Step {
+                time,
+                node: message[0].to_string(),
+                timers: Vec::from_iter(cause.timer),
+                sent: vec![id],
+                causes: cause.messages.clone(),
+                ..Step::default()
+            };
+            self.add_step(step, 8 * cause.messages.len());
         }
         if line.ignored {
-            self.held += 16;
-            self.loader.journal.causes.ignored.insert(id);
+            let step = Step {
+                time,
+                node: message[1].to_string(),
+                input: StepInput::Message(id),
+                end: StepEnd::Ignored,
+                ..Step::default()
+            };
+            self.add_step(step, 0);
         }
         let mut event = NetEvent::stored(time, kind, id, message);
         event.is_late = line.late;
         self.loader.add(event)
+    }
+
+    fn add_step(&mut self, step: Step, bytes: usize) {
+        self.held += size_of::<Step>() + bytes;
+        self.loader.journal.steps.push(step);
     }
 
     fn add_to_node(&mut self, line: Line<'_>) -> io::Result<()> {

@@ -19,6 +19,7 @@ use crate::log_files::LOG;
 use crate::report::Report;
 use crate::report::diagram::Diagram;
 use crate::report::results::Results;
+use crate::trace::infer;
 
 /// What the files and the page of a run show.
 #[derive(Clone, Debug)]
@@ -75,6 +76,10 @@ pub struct ReportInput<'a> {
 pub struct FailedTurn {
     /// The node, the time and the step.
     pub incident: Incident,
+    /// The number of the message that the node was handling.
+    pub message: Option<u64>,
+    /// The index of the journal's timer that it was running.
+    pub timer: Option<usize>,
     /// Whether an invariant broke, which ends a run. Otherwise, the node reported an error.
     pub breaks_invariant: bool,
 }
@@ -128,9 +133,18 @@ impl<'a> ReportInput<'a> {
             is_virtual: matches!(run.timing, Timing::Virtual { .. }),
             nodes: &[],
             sliced: Vec::new(),
-            failed: incident.map(|incident| FailedTurn {
-                incident,
-                breaks_invariant: run.violation.is_some(),
+            failed: incident.map(|incident| {
+                let step = infer::step_of(&run.journal, &incident).unwrap_or_default();
+                FailedTurn {
+                    incident,
+                    message: step.input.message(),
+                    timer: step
+                        .timers
+                        .last()
+                        .copied()
+                        .filter(|_| step.input.message().is_none()),
+                    breaks_invariant: run.violation.is_some(),
+                }
             }),
         }
     }

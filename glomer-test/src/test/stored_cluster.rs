@@ -12,8 +12,9 @@ use glomer_checkers_core::history::{History, Op, OpType, Process};
 use glomer_checkers_core::verdict::{Reason, Verdict};
 use glomer_engine::internal::drivers::node_records::NodeRecords;
 use glomer_engine::internal::drivers::run::{Incident, Run};
-use glomer_engine::internal::engine::journal::{EventKind, Journal, NetEvent};
+use glomer_engine::internal::engine::journal::{EventKind, Journal, NetEvent, TimerEvent};
 use glomer_engine::internal::engine::problem::{Problem, ProblemKind};
+use glomer_engine::internal::engine::steps::Step;
 use glomer_engine::internal::period::{Change, Condition, FaultPeriod};
 use glomer_runtime::internal::{FailedCluster, FailureReport, OutageKind};
 use glomer_runtime::sim::{EntryKind, Fate, Operation, command_for};
@@ -210,8 +211,23 @@ fn journal(failed: &FailedCluster<'_>) -> Journal {
     } else {
         None
     };
-    for (at, node, timer) in failed.timers.iter().filter(|timer| Some(timer.0) >= first) {
-        journal.add_timer(nanos(*at), failed.nodes[*node].clone(), timer);
+    for (at, node, step) in failed.timers.iter().filter(|timer| Some(timer.0) >= first) {
+        let (time, node) = (nanos(*at), &failed.nodes[*node]);
+        if !step.continues
+            && let Some(timer) = TimerEvent::of_step(time, node, step)
+        {
+            journal.add_timer(timer);
+        }
+        // A cluster does not number its messages for the nodes, so only this step says more than its timer.
+        if step.breaks_invariant {
+            journal.steps.push(Step {
+                time,
+                node: node.clone(),
+                timers: Vec::from_iter(journal.timers().len().checked_sub(1)),
+                breaks_invariant: true,
+                ..Step::default()
+            });
+        }
     }
     for (at, node, crash) in &failed.crashes {
         journal.add_crash(nanos(*at), failed.nodes[*node].clone(), crash.clone());

@@ -12,6 +12,7 @@ mod quotes;
 mod replicas;
 mod reports;
 mod states;
+mod steps;
 mod stored_runs;
 mod test_diagrams;
 mod topics;

@@ -14,6 +14,7 @@ mod replicas;
 mod search;
 mod shortcuts;
 mod small;
+mod steps;
 mod stored;
 mod symmetry;
 mod tally;

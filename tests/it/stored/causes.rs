@@ -2,6 +2,8 @@
 
 use std::process::Command;
 
+use glomer_test::internal::stored::events;
+use glomer_test::record::{EventKind, Journal};
 use serde_json::Value;
 
 use super::stores::unpack;
@@ -64,4 +66,41 @@ fn the_words_of_the_nemesis_in_a_history_decide_nothing() {
         sandbox.edit("store/tcp/history.edn", word, ":other");
     }
     assert_eq!(explain(), before);
+}
+
+fn journal(store: &str, run: &str) -> Journal {
+    let sandbox = unpack(store);
+    let logs = tempfile::tempdir().unwrap();
+    let read = events::read(&sandbox.path(&format!("store/{run}")), Some(logs.path()));
+    read.unwrap().journal
+}
+
+#[test]
+fn each_stored_message_of_a_glomer_node_has_its_step() {
+    // Version 2 has the causes in the lines of the messages.
+    for (store, run) in [("8d64ad0e/whole", "test"), ("events-3/runs", "steps")] {
+        let journal = journal(store, run);
+        let sent = journal.events().iter();
+        let sent = sent.filter(|event| event.kind == EventKind::Send && event.src.starts_with('n'));
+        let steps = Vec::from_iter(sent.map(|event| {
+            let step = &journal.steps[journal.steps.sender_of(event.id).unwrap()];
+            assert_eq!(step.node, *event.src, "{store}");
+            step
+        }));
+        // The first message is an `init_ok`.
+        let init = journal
+            .events()
+            .iter()
+            .find(|event| *event.dest == steps[0].node);
+        assert_eq!(steps[0].causes, [init.unwrap().id], "{store}");
+    }
+
+    let timers = journal("events-3/runs", "steps").timers().to_vec();
+    assert!(timers.iter().any(|timer| timer.is_periodic));
+    assert!(
+        timers
+            .iter()
+            .all(|timer| timer.is_periodic == timer.what.contains("`tick`"))
+    );
+    unpack("events-3/runs").expect("explain store/steps --all", 0, "its request #5 share");
 }

@@ -99,7 +99,7 @@ fn a_file_of_a_newer_version_is_an_error_that_names_it() {
         sandbox.expect(&format!("explain {RUN}"), 255, &newer);
     }
     let sandbox = unpack(WHOLE[1]);
-    let gzip = r#"echo '{"version":3}' | gzip > events.jsonl.gz"#;
+    let gzip = r#"echo '{"version":4}' | gzip > events.jsonl.gz"#;
     let mut shell = std::process::Command::new("sh");
     assert!(
         shell

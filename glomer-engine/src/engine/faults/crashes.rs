@@ -281,9 +281,10 @@ impl Crashes {
         (details.after.is_some() || drops_unsynced).then_some(details)
     }
 
-    /// Drops the rest of a node's output, although the node keeps its memory.
-    pub(crate) fn drop_output(&mut self, node: usize) {
-        self.halt.take_if(|halt| halt.node == node);
+    /// Drops the rest of a node's output, although the node keeps its memory. Returns the number of its lines.
+    pub(crate) fn drop_output(&mut self, node: usize) -> usize {
+        let halt = self.halt.take_if(|halt| halt.node == node);
+        halt.map_or(0, |halt| halt.withheld.len())
     }
 
     /// Keeps an operation that must wait for steps, and returns any other.

@@ -1,21 +1,22 @@
-//! The journal of a run: the events of its network with their causes, its faults, and the number of messages.
+//! The journal of a run: the events of its network with the steps of its nodes, its faults, and the number of messages.
 //!
 //! The first events stay in memory. The driver may store the others elsewhere.
 //! Without that, or when the store is full, the journal only counts later events. Long bodies are
 //! whole until their total size reaches [`Journal::WHOLE_BYTES`].
 
 use std::borrow::Cow;
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::HashMap;
 use std::fmt::Debug;
 use std::io;
 use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::{Arc, OnceLock};
 
 use glomer_runtime::driver::is_client;
-use glomer_runtime::internal::FiredTimer;
+use glomer_runtime::internal::{StepInput, StepRecord};
 use glomer_runtime::sim::{Crash, Dropped};
 use serde::{Deserialize, Serialize};
 
+use super::steps::Steps;
 use crate::faults::period::FaultPeriod;
 
 /// What happened to a message.
@@ -92,25 +93,52 @@ pub struct TimerEvent {
     /// If the timer is the timeout of a request, the `msg_id` of that request.
     #[serde(skip)]
     pub timed_out: Option<u64>,
+    /// Whether the timer is that of a periodic function.
+    #[serde(skip)]
+    pub is_periodic: bool,
 }
 
-/// Why a node sent a message.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Cause {
-    /// The numbers of the messages that led to it. A request of the sender itself is one that timed out.
-    pub messages: Vec<u64>,
-    /// The index of the timer that the node was running.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub timer: Option<usize>,
-}
+impl TimerEvent {
+    /// Maximum length of the description, in characters.
+    const MAX_CHARS: usize = 300;
 
-/// What nodes have told about their messages.
-#[derive(Debug, Default)]
-pub struct Causes {
-    /// The causes by the numbers of their messages. Only a `Test` has them, in a run that gets a page.
-    pub sent: BTreeMap<u64, Cause>,
-    /// Likewise, the replies that no RPC waited for.
-    pub ignored: BTreeSet<u64>,
+    /// Creates a timer of which only the words are known.
+    #[doc(hidden)]
+    pub fn new(time: i64, node: &str, what: &str) -> TimerEvent {
+        TimerEvent {
+            time,
+            node: node.to_owned(),
+            what: what.chars().take(Self::MAX_CHARS).collect(),
+            timed_out: None,
+            is_periodic: false,
+        }
+    }
+
+    /// Creates the timeout of the request with this `msg_id`.
+    #[doc(hidden)]
+    pub fn timeout(time: i64, node: &str, msg_id: u64) -> TimerEvent {
+        let input = StepInput::Timeout {
+            msg_id,
+            request: None,
+        };
+        TimerEvent {
+            timed_out: Some(msg_id),
+            ..TimerEvent::new(time, node, &input.describe_timer(None).unwrap_or_default())
+        }
+    }
+
+    /// Returns the timer that a step ran, if it ran one.
+    #[doc(hidden)]
+    pub fn of_step(time: i64, node: &str, step: &StepRecord) -> Option<TimerEvent> {
+        if let StepInput::Timeout { msg_id, .. } = step.input {
+            return Some(TimerEvent::timeout(time, node, msg_id));
+        }
+        let what = step.input.describe_timer(step.function.as_ref())?;
+        Some(TimerEvent {
+            is_periodic: step.input == StepInput::Periodic,
+            ..TimerEvent::new(time, node, &what)
+        })
+    }
 }
 
 /// The end of a simulated node.
@@ -210,9 +238,9 @@ pub struct Journal {
     whole: usize,
     missing_replies: Vec<MissingReply>,
     timers: Vec<TimerEvent>,
-    /// What led to the messages.
+    /// The steps of Glomer nodes in virtual time. Only a failed run that gets a page, and a replay, have them.
     #[doc(hidden)]
-    pub causes: Causes,
+    pub steps: Steps,
     crashes: Vec<CrashEvent>,
     faults: Vec<FaultPeriod>,
     /// The numbers of the requests of operations in ascending order, each with the index of its invocation.
@@ -354,17 +382,9 @@ impl Journal {
 
     /// Adds a timer, unless the journal has `MOST_TIMERS`.
     #[doc(hidden)]
-    pub fn add_timer(&mut self, time: i64, node: String, timer: &FiredTimer) {
+    pub fn add_timer(&mut self, timer: TimerEvent) {
         if self.timers.len() < Journal::MOST_TIMERS {
-            self.timers.push(TimerEvent {
-                time,
-                node,
-                what: timer.to_string(),
-                timed_out: match timer {
-                    FiredTimer::Timeout(msg_id) => Some(*msg_id),
-                    _ => None,
-                },
-            });
+            self.timers.push(timer);
         }
     }
 

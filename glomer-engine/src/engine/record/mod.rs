@@ -7,5 +7,7 @@ pub mod problem;
 pub mod shortcuts;
 pub mod sightings;
 pub mod stderr;
+pub(super) mod step_recorder;
+pub mod steps;
 pub(super) mod values;
 pub(super) mod warnings;

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-use glomer_runtime::internal::{FollowedStep, FollowedTurn, Holdings, SourceFunction, WHOLE_STATE};
+use glomer_runtime::internal::{Holdings, Look, StepRecord, WHOLE_STATE};
 
 use crate::workloads::experiment::Follow;
 
@@ -44,8 +44,8 @@ pub struct Sightings {
 pub struct Restart {
     /// The time at which the node was ready again, in ns.
     pub time: i64,
-    /// The function that made it so, if it has one.
-    pub function: Option<SourceFunction>,
+    /// The number of the step that made it so, if the node reports steps.
+    pub step: Option<usize>,
     /// The last state before the crash, and the first one after it.
     pub states: [String; 2],
 }
@@ -69,9 +69,20 @@ pub enum Seen {
     /// The node had these new holdings after a gap.
     Late(Vec<Holdings>),
     /// The node took a step. For a program that only shows its states, that is a whole turn.
-    Step(FollowedStep),
+    Step(AfterStep),
     /// The node started again.
     Restart,
+}
+
+/// What a node showed after a step.
+#[derive(Debug, Default)]
+pub struct AfterStep {
+    /// The number of the step in the replay's journal, if the node reports steps.
+    pub number: Option<usize>,
+    /// The holdings, if they have changed.
+    pub holdings: Option<Vec<Holdings>>,
+    /// The whole state, if the replay wants it, and it has changed.
+    pub state: Option<String>,
 }
 
 #[derive(Debug, Default)]
@@ -111,7 +122,7 @@ impl<'a> Lookout<'a> {
     }
 
     /// Returns the markers that a node follows in the turn that it begins, if any.
-    pub fn begin_turn(&mut self, node: usize) -> &'a [u64] {
+    pub(crate) fn begin_turn(&mut self, node: usize) -> &'a [u64] {
         if !self.follow.during.contains(&self.time) || self.sightings.is_incomplete() {
             return &[];
         }
@@ -127,16 +138,16 @@ impl<'a> Lookout<'a> {
         }
     }
 
-    /// Adds what a node saw in its turn.
-    pub fn add_turn(&mut self, node: usize, turn: FollowedTurn) {
+    /// Adds what a node has searched in its turn.
+    pub(crate) fn add_look(&mut self, node: usize, look: Look) {
         let looks_closely = self.looks_closely();
-        self.sightings.bytes = self.sightings.bytes.saturating_add(turn.bytes);
+        self.sightings.bytes = self.sightings.bytes.saturating_add(look.bytes);
         let watched = self.sightings.nodes.entry(node).or_default();
         if !looks_closely {
-            watched.spent = watched.spent.saturating_add(turn.bytes);
+            watched.spent = watched.spent.saturating_add(look.bytes);
         }
 
-        match (turn.before, watched.looked.replace(self.time)) {
+        match (look.before, watched.looked.replace(self.time)) {
             (Some(before), None) => self.add(node, Seen::Initial(before)),
             (Some(before), Some(since)) if watched.holdings.as_ref() != Some(&before) => {
                 self.sightings.gaps.push(since..=self.time);
@@ -144,19 +155,33 @@ impl<'a> Lookout<'a> {
             }
             _ => {}
         }
-        for mut step in turn.steps {
-            self.add_whole_state(node, &mut step);
-            let has_room = self.sightings.all.len() < MAX_SIGHTINGS / 2;
-            if step.holdings.is_some() || looks_closely || has_room {
-                self.add(node, Seen::Step(step));
-            } else {
-                self.sightings.exact_until.get_or_insert(self.time);
-            }
+    }
+
+    /// Takes what a node saw after the step with this number. Returns whether a sighting now refers to the step.
+    pub(crate) fn add_step(&mut self, node: usize, number: usize, record: &mut StepRecord) -> bool {
+        let mut step = AfterStep {
+            number: Some(number),
+            holdings: record.holdings.take(),
+            state: record.state.take(),
+        };
+        if record.function.is_none() && step.holdings.is_none() && step.state.is_none() {
+            return false;
         }
+
+        let has_room = self.sightings.all.len() < MAX_SIGHTINGS / 2;
+        let is_kept = step.holdings.is_some() || self.looks_closely() || has_room;
+        step.number = step.number.filter(|_| is_kept);
+        self.add_whole_state(node, &mut step);
+        if is_kept {
+            self.add(node, Seen::Step(step));
+        } else {
+            self.sightings.exact_until.get_or_insert(self.time);
+        }
+        is_kept
     }
 
     /// Notes the state after a step. The step keeps it while there is room.
-    fn add_whole_state(&mut self, node: usize, step: &mut FollowedStep) {
+    fn add_whole_state(&mut self, node: usize, step: &mut AfterStep) {
         let Some(state) = step.state.take() else {
             return;
         };
@@ -172,7 +197,7 @@ impl<'a> Lookout<'a> {
         if let (true, Some(before)) = (std::mem::take(&mut watched.has_restarted), before) {
             let restart = Restart {
                 time: self.time,
-                function: step.function.clone(),
+                step: step.number,
                 states: [before, state],
             };
             self.sightings.restarts.insert(node, restart);
@@ -186,9 +211,9 @@ impl<'a> Lookout<'a> {
             return;
         }
         if self.follow.wanted.contains(&WHOLE_STATE) {
-            let mut step = FollowedStep {
+            let mut step = AfterStep {
                 state: Some(state.to_owned()),
-                ..FollowedStep::default()
+                ..AfterStep::default()
             };
             self.add_whole_state(node, &mut step);
             return self.add(node, Seen::Step(step));
@@ -198,9 +223,9 @@ impl<'a> Lookout<'a> {
         let search = |marker: &u64| Holdings::in_state(state, is_truncated, &marker.to_string());
         let holdings = Some(self.follow.wanted.iter().map(search).collect());
         if holdings != watched.holdings {
-            let step = FollowedStep {
+            let step = AfterStep {
                 holdings,
-                ..FollowedStep::default()
+                ..AfterStep::default()
             };
             self.add(node, Seen::Step(step));
         }
@@ -231,6 +256,14 @@ impl<'a> Lookout<'a> {
 }
 
 impl Seen {
+    /// Returns the number of the step in the replay's journal.
+    pub fn step(&self) -> Option<usize> {
+        match self {
+            Seen::Step(step) => step.number,
+            _ => None,
+        }
+    }
+
     /// Returns the node's new holdings, in the order of the markers.
     pub fn holdings(&self) -> Option<&[Holdings]> {
         match self {

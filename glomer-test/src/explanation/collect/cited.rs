@@ -16,8 +16,8 @@ use crate::explanation::index::Index;
 use crate::explanation::index::content::content;
 use crate::explanation::index::fields::ValueFields;
 use crate::explanation::index::messages::Messages;
-use crate::explanation::index::topics::Relevance;
-use crate::explanation::index::traffic::Traffic;
+use crate::trace::Trace;
+use crate::trace::topics::Relevance;
 
 /// Maximum number of messages about its topics that a reason names, and so a diagram shows.
 const MAX_ON_TOPIC: usize = 30;
@@ -54,7 +54,7 @@ pub(crate) fn nearest<T: Ord, C: Eq + Hash>(
 /// Returns the main messages about the topics of the decisive reason, if it has any.
 pub(super) fn topics<'a>(focus: &Focus, index: &Index<'a>) -> Option<Evidence<'a>> {
     index.topics.first()?;
-    let messages = index.traffic().messages.iter();
+    let messages = index.trace().messages.iter();
     let events = messages
         .filter(|message| message.relevance == Relevance::OnTopic)
         .map(|message| {
@@ -111,7 +111,7 @@ pub(super) fn follow_values(drafts: &mut [Draft<'_>], index: &Index<'_>) {
 /// Adds the nodes, the requests and the replies of the cited operations.
 pub(super) fn locate_operations(drafts: &mut [Draft<'_>], index: &Index<'_>) {
     let cited = drafts.iter().flat_map(|draft| &draft.focus.operations);
-    let numbers = Traffic::numbers_by_operation(index.run, &cited.copied().collect());
+    let numbers = Trace::numbers_by_operation(index.run, &cited.copied().collect());
     let pairs = index.run.pairs();
     let cast = index.plan.setting.cast();
     for Draft { reason, focus, .. } in drafts {

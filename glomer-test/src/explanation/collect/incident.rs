@@ -11,6 +11,8 @@ use glomer_engine::internal::drivers::run::{Incident, Run};
 use glomer_engine::internal::engine::journal::{EventKind, NetEvent};
 use glomer_engine::internal::engine::problem::{Problem, ProblemKind};
 use glomer_engine::internal::engine::stderr::Panic;
+use glomer_engine::internal::engine::steps::Step;
+use glomer_runtime::internal::{StepEnd, describe_message};
 
 use super::last_words::{self, LAST_MESSAGES};
 use crate::explanation::draft::Draft;
@@ -28,7 +30,7 @@ pub(in crate::explanation) fn problem<'a>(
     panic: Option<&'a Panic>,
 ) -> Draft<'a> {
     let reason = assertion_reason(&problem.headline(), "");
-    let Some(incident) = &run.violation else {
+    let Some((incident, numbered)) = run.violation.as_ref().zip(violation(run)) else {
         return Draft::new(reason).with_evidence(last_words::evidence(problem, panic, run));
     };
     if incident.explains_itself {
@@ -41,15 +43,19 @@ pub(in crate::explanation) fn problem<'a>(
 
     Draft::new(reason)
         .with_evidence([Evidence::BrokenTurn(incident)])
-        .with_evidence(error_in_turn(run, incident))
-        .with_evidence(circumstances(run, incident))
+        .with_evidence(error_in_turn(run, &numbered))
+        .with_evidence(circumstances(run, &numbered))
 }
 
 /// A handler that fails halfway, such as that of `init`, leaves a state that invariants do not expect.
 fn error_in_turn<'a>(run: &'a Run, incident: &Incident) -> Option<Evidence<'a>> {
     let later = run.journal.since(incident.time);
-    let mut sent =
-        later.filter(|event| event.kind == EventKind::Send && *event.src == *incident.node);
+    let mut sent = later.filter(|event| {
+        let is_of_step = |step: usize| run.journal.steps.sender_of(event.id) == Some(step);
+        event.kind == EventKind::Send
+            && *event.src == *incident.node
+            && incident.step_number.is_none_or(is_of_step)
+    });
     sent.find_map(|event| {
         let body = JournalBody::parse(&event.body);
         let text = body.field("text").cloned().unwrap_or_default();
@@ -70,12 +76,51 @@ pub(super) fn first_report(run: &Run) -> Vec<Evidence<'_>> {
     facts
 }
 
-/// Returns the turn of the first error. If the driver does not know it, the first reply with the error
-/// `crash` shows it, provided that its node sent one such reply for each error.
+/// Returns the step after which an invariant did not hold.
+pub(crate) fn violation(run: &Run) -> Option<Incident> {
+    let mut incident = run.violation.clone()?;
+    incident.step_number = run
+        .journal
+        .steps
+        .iter()
+        .position(|step| step.breaks_invariant);
+    Some(incident)
+}
+
+/// Returns the step of the first error.
 pub(crate) fn first_error(run: &Run) -> Option<Incident> {
-    if run.first_error.is_some() {
-        return run.first_error.clone();
-    }
+    let steps = &run.journal.steps;
+    let Some(number) = steps.iter().position(|step| step.end >= StepEnd::Panicked) else {
+        return run.first_error.clone().or_else(|| first_crash_reply(run));
+    };
+
+    let Step {
+        time,
+        node,
+        function,
+        input,
+        ..
+    } = &steps[number];
+    let mut delivered = run
+        .journal
+        .since(*time)
+        .take_while(|event| event.time == *time);
+    let words = match delivered.find(|event| Some(event.id) == input.message()) {
+        Some(event) => Some(describe_message(&event.body, &event.src, function.as_ref())),
+        None => input.describe_timer(function.as_ref()),
+    };
+    let states = run
+        .first_error
+        .iter()
+        .flat_map(|first| first.states.clone());
+    let mut incident = Incident::new(*time, node.clone(), words, states.collect());
+    incident.step_number = Some(number);
+    Some(incident)
+}
+
+/// Without steps, the first reply with the error `crash` shows the first error, provided that its node sent one such
+/// reply for each error.
+fn first_crash_reply(run: &Run) -> Option<Incident> {
     let causes = || run.node_errors.causes.iter();
     causes().next()?;
     let is_crash = |event: &&NetEvent| {
@@ -120,7 +165,13 @@ fn circumstances<'a>(run: &'a Run, incident: &Incident) -> [Evidence<'a>; 2] {
         let is_relevant = event.time > 0 || event.time == 0 && incident.time == 0;
         is_relevant && event.kind != EventKind::Send && *event.dest == incident.node
     };
-    let last: Vec<&NetEvent> = known
+    // The node may have handled further messages at the same instant.
+    let input = (incident.step_number).and_then(|step| run.journal.steps[step].input.message());
+    let last = known
+        .iter()
+        .rposition(|event| event.kind == EventKind::Recv && Some(event.id) == input);
+    let last: Vec<&NetEvent> = last
+        .map_or(known, |last| &known[..=last])
         .iter()
         .rev()
         .filter(to_node)
@@ -140,5 +191,5 @@ pub(crate) fn explained_by(run: &Run, first: &Reason) -> Option<Incident> {
     if run.violation.is_none() && is_about_turn {
         return first_error(run);
     }
-    run.violation.clone()
+    violation(run)
 }

@@ -6,6 +6,7 @@ use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::journal::EventKind;
 use glomer_engine::internal::engine::problem::{Problem, ProblemKind};
 use glomer_engine::internal::engine::stderr::Panic;
+use glomer_runtime::internal::StepEnd;
 
 use crate::explanation::facts::Evidence;
 
@@ -40,17 +41,24 @@ pub(super) fn evidence<'a>(
     evidence
 }
 
-/// The record does not show which message of a turn a process was handling, or whether a timer ran instead.
+/// Unless a panic ended a Glomer node, the record does not show which message of a turn it was handling.
 fn last_messages<'a>(node: &str, run: &'a Run) -> Evidence<'a> {
     let mut last = VecDeque::new();
-    for event in run.journal.all() {
+    let last_step = run.journal.steps.iter().rfind(|step| step.node == node);
+    let fatal = last_step.filter(|step| step.end == StepEnd::Fatal);
+    let events = run.journal.all();
+    for event in events.take_while(|event| fatal.is_none_or(|step| event.time <= step.time)) {
         if event.kind != EventKind::Recv || *event.dest != *node {
             continue;
         }
         let time = event.time;
+        let is_fatal = fatal.is_some_and(|step| step.input.message() == Some(event.id));
         last.push_back(event);
         while last.len() > MAX_OF_TURN || last.len() > LAST_MESSAGES && last[0].time < time {
             last.pop_front();
+        }
+        if is_fatal {
+            break;
         }
     }
     Evidence::LastMessages(node.to_owned(), last.into())

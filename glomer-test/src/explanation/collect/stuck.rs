@@ -12,16 +12,16 @@ use super::cited;
 use crate::checks::Symptom;
 use crate::explanation::facts::{Evidence, Request};
 use crate::explanation::index::Index;
-use crate::explanation::index::traffic::{Message, Traffic};
+use crate::trace::{Message, Trace};
 
 /// Maximum number of writes that a fact cites.
 const MAX_WRITES: usize = 5;
 
 impl<'a> Request<'a> {
     /// Takes the function of the operation if the messages lack its request.
-    fn new(operation: &'a Op, symptom: &Symptom, traffic: &'a Traffic<'_>) -> Request<'a> {
-        let request = telling_request(operation, Some(symptom), traffic);
-        let request = request.map(|index| &traffic.messages[index]);
+    fn new(operation: &'a Op, symptom: &Symptom, trace: &'a Trace) -> Request<'a> {
+        let request = telling_request(operation, Some(symptom), trace);
+        let request = request.map(|index| &trace.messages[index]);
         Request {
             operation,
             kind: request.map_or(&operation.f, |request| &request.kind),
@@ -41,7 +41,7 @@ pub(super) fn evidence<'a>(
     } else {
         failed_request(first, index)
     };
-    let last_try = Request::new(&first.last, first, index.traffic());
+    let last_try = Request::new(&first.last, first, index.trace());
     facts.push(Evidence::Tries(first, last_try, &index.run.epilogue));
 
     let others: Vec<&Symptom> = symptoms
@@ -75,9 +75,9 @@ pub(super) fn states<'a>(first: &Symptom, index: &Index<'_>) -> Evidence<'a> {
 }
 
 fn failed_request<'a>(symptom: &'a Symptom, index: &'a Index<'_>) -> Vec<Evidence<'a>> {
-    let traffic = index.traffic();
-    let first = first_failure(symptom, traffic);
-    let request = Request::new(first, symptom, traffic);
+    let trace = index.trace();
+    let first = first_failure(symptom, trace);
+    let request = Request::new(first, symptom, trace);
     let mut facts = vec![Evidence::FirstFailure(&symptom.node, request)];
 
     let mut pairs = index.run.pairs().into_iter();
@@ -90,21 +90,20 @@ fn failed_request<'a>(symptom: &'a Symptom, index: &'a Index<'_>) -> Vec<Evidenc
     let mut loops = index.run.epilogue.loops.iter();
     facts.extend(match loops.find(|found| found.node == symptom.node) {
         Some(found) => Some(Evidence::Loop(found)),
-        None => last_event(first, Some(symptom), until, traffic),
+        None => last_event(first, Some(symptom), until, trace),
     });
     facts
 }
 
 /// Returns the first operation that reached the node, and ended as the probes did.
-fn first_failure<'a>(symptom: &'a Symptom, traffic: &Traffic<'_>) -> &'a Op {
-    let messages = &traffic.messages;
+fn first_failure<'a>(symptom: &'a Symptom, trace: &Trace) -> &'a Op {
+    let messages = &trace.messages;
     let hanging = symptom.earlier.iter().filter(|op| {
-        let request = telling_request(op, Some(symptom), traffic);
+        let request = telling_request(op, Some(symptom), trace);
         messages.iter().all(|reply| reply.request != request)
     });
     let has_arrived = |op: &&Op| {
-        telling_request(op, Some(symptom), traffic)
-            .is_some_and(|index| !messages[index].is_dropped())
+        telling_request(op, Some(symptom), trace).is_some_and(|index| !messages[index].is_dropped())
     };
     let first = hanging.chain(&symptom.alike).find(has_arrived);
     first.or(symptom.alike.first()).unwrap_or(&symptom.last)
@@ -113,22 +112,18 @@ fn first_failure<'a>(symptom: &'a Symptom, traffic: &Traffic<'_>) -> &'a Op {
 /// Returns the request that ended an operation. A `poll` of kafka also commits, for example.
 ///
 /// With a symptom, only requests to its node count. If its client retried for ever, the first one that arrived counts.
-pub(crate) fn telling_request(
-    op: &Op,
-    symptom: Option<&Symptom>,
-    traffic: &Traffic<'_>,
-) -> Option<usize> {
-    let is_meant = |message: &Message<'_>| {
+pub(crate) fn telling_request(op: &Op, symptom: Option<&Symptom>, trace: &Trace) -> Option<usize> {
+    let is_meant = |message: &Message| {
         message.operation == Some(op.index)
             && is_client(&message.sent.src)
             && symptom.is_none_or(|symptom| *message.sent.dest == symptom.node)
     };
-    let messages = || traffic.messages.iter();
+    let messages = || trace.messages.iter();
     let last = messages().rposition(is_meant)?;
     if symptom.is_none_or(|symptom| symptom.given_up.is_none()) {
         return Some(last);
     }
-    let kind = &traffic.messages[last].kind;
+    let kind = &trace.messages[last].kind;
     let first = messages()
         .position(|message| is_meant(message) && message.kind == *kind && !message.is_dropped());
     first.or(Some(last))
@@ -162,7 +157,7 @@ fn lacked_write<'a>(symptom: &'a Symptom, index: &'a Index<'_>) -> Vec<Evidence<
         };
         cited::paths(vec![value], index).pop().map(Evidence::Path)
     } else {
-        last_event(begun, None, until, index.traffic())
+        last_event(begun, None, until, index.trace())
     });
     facts
 }
@@ -172,21 +167,21 @@ fn last_event<'a>(
     op: &Op,
     symptom: Option<&Symptom>,
     until: i64,
-    traffic: &'a Traffic<'_>,
+    trace: &'a Trace,
 ) -> Option<Evidence<'a>> {
-    let count = traffic
+    let count = trace
         .messages
         .partition_point(|message| message.sent.time <= until);
-    let messages = &traffic.messages[..count];
-    let mut own = traffic.with_consequences(&[telling_request(op, symptom, traffic)?]);
+    let messages = &trace.messages[..count];
+    let mut own = trace.with_consequences(&[telling_request(op, symptom, trace)?]);
     own.retain(|index| *index < count && !is_client(&messages[*index].sent.dest));
     // What followed the request may only have been a heartbeat.
-    if own.len() > 1 && !traffic.has_exact_causes {
+    if own.len() > 1 && !trace.has_exact_causes {
         return None;
     }
 
     let unanswered = own.iter().copied().rfind(|index| {
-        let is_reply = |reply: &Message<'_>| reply.request == Some(*index) && !reply.is_dropped();
+        let is_reply = |reply: &Message| reply.request == Some(*index) && !reply.is_dropped();
         let message = &messages[*index];
         let is_call = message.request.is_none() && message.body.field("msg_id").is_some();
         is_call && !message.involves_client() && !messages[*index..].iter().any(is_reply)

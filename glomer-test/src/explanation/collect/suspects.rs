@@ -10,9 +10,9 @@ use glomer_runtime::driver::is_service;
 use super::{cited, stale_reads};
 use crate::explanation::draft::Focus;
 use crate::explanation::facts::{CopiedRequest, Suspect};
-use crate::explanation::index::topics::Relevance;
-use crate::explanation::index::traffic::{Message, Traffic};
 use crate::explanation::index::{Index, MAX_EVENTS, is_small};
+use crate::trace::topics::Relevance;
+use crate::trace::{Message, Trace};
 
 /// Maximum number of suspects of each kind.
 const MAX_OF_KIND: usize = 4;
@@ -49,7 +49,7 @@ pub(crate) fn suspects<'a>(
 
 /// The messages that touch a failure.
 struct Suspects<'a> {
-    traffic: &'a Traffic<'a>,
+    trace: &'a Trace,
     indices: BTreeSet<usize>,
     /// The indices of the messages that follow from the operations of the reason.
     cited: BTreeSet<usize>,
@@ -64,19 +64,19 @@ struct Suspects<'a> {
 impl<'a> Suspects<'a> {
     fn new(focus: &Focus, index: &'a Index<'_>) -> Suspects<'a> {
         let run = index.run;
-        let traffic = index.traffic();
+        let trace = index.trace();
         let end = *cited::times(focus, run).end();
 
         let scheduled = run.pairs().into_iter().take(run.schedule.operations.len());
         let mut operations: Vec<usize> = scheduled.map(|(begun, _)| begun.index).collect();
         operations.extend(&focus.operations);
-        let mut indices = traffic.with_consequences(&traffic.for_operations(&operations));
-        indices.extend(traffic.indices(&focus.marked));
+        let mut indices = trace.with_consequences(&trace.for_operations(&operations));
+        indices.extend(trace.indices(&focus.marked));
 
         // A timer may send what an operation left in the state.
         let of_clients =
-            traffic.with_consequences(&traffic.select(|message| message.operation.is_some()));
-        let updates = traffic.select(|message| message.request.is_none() && message.kind != "read");
+            trace.with_consequences(&trace.select(|message| message.operation.is_some()));
+        let updates = trace.select(|message| message.request.is_none() && message.kind != "read");
         indices.extend(
             updates
                 .into_iter()
@@ -84,7 +84,7 @@ impl<'a> Suspects<'a> {
         );
         // The fate of a message about another thing only shifts the timing.
         indices.retain(|index| {
-            let message = &traffic.messages[*index];
+            let message = &trace.messages[*index];
             !message.involves_client()
                 && message.sent.time <= end
                 && message.relevance != Relevance::OffTopic
@@ -92,28 +92,28 @@ impl<'a> Suspects<'a> {
 
         // If a value never reached its node, the order of other messages between nodes does not matter.
         if let Some(lacking) = &focus.missing_at {
-            let is_marked = |message: &Message<'_>| focus.marked.contains(&message.sent.id);
-            let has_got_it = traffic.messages.iter().any(|message| {
+            let is_marked = |message: &Message| focus.marked.contains(&message.sent.id);
+            let has_got_it = trace.messages.iter().any(|message| {
                 is_marked(message)
                     && !message.involves_client()
                     && *message.sent.dest == **lacking
                     && message.arrivals().next().is_some()
             });
             indices.retain(|index| {
-                let message = &traffic.messages[*index];
+                let message = &trace.messages[*index];
                 is_service(&message.sent.dest)
                     || has_got_it && *message.sent.dest == **lacking
                     || is_marked(message) && message.timeout.is_some()
             });
         }
 
-        let replies = traffic.messages.iter().enumerate().rev();
+        let replies = trace.messages.iter().enumerate().rev();
         let replies = replies
             .filter_map(|(index, message)| Some((message.request?, index)))
             .collect();
         Suspects {
-            cited: traffic.with_consequences(&traffic.for_operations(&focus.operations)),
-            traffic,
+            cited: trace.with_consequences(&trace.for_operations(&focus.operations)),
+            trace,
             indices,
             replies,
             end,
@@ -125,14 +125,14 @@ impl<'a> Suspects<'a> {
         }
     }
 
-    fn all(&self) -> impl Iterator<Item = (usize, &'a Message<'a>)> {
+    fn all(&self) -> impl Iterator<Item = (usize, &'a Message)> {
         self.indices
             .iter()
-            .map(|index| (*index, &self.traffic.messages[*index]))
+            .map(|index| (*index, &self.trace.messages[*index]))
     }
 
-    fn reply(&self, request: usize) -> Option<&'a Message<'a>> {
-        Some(&self.traffic.messages[*self.replies.get(&request)?])
+    fn reply(&self, request: usize) -> Option<&'a Message> {
+        Some(&self.trace.messages[*self.replies.get(&request)?])
     }
 
     /// Returns some timeouts, preferably of requests that took effect nevertheless, and of cited operations.
@@ -144,7 +144,7 @@ impl<'a> Suspects<'a> {
             .all()
             .filter(|(_, message)| message.timeout.is_some_and(|time| time <= self.end))
             .filter(|(index, _)| !self.is_made_up_for(*index));
-        let mut timed_out: Vec<(usize, &Message<'_>)> = timed_out.collect();
+        let mut timed_out: Vec<(usize, &Message)> = timed_out.collect();
         timed_out.sort_by_key(|(index, message)| {
             (
                 message.kind == "read",
@@ -167,9 +167,9 @@ impl<'a> Suspects<'a> {
 
     /// Returns whether a request was lost, and a retry arrived in its place. Such a loss only shifts the timing.
     fn is_made_up_for(&self, request: usize) -> bool {
-        let lost = &self.traffic.messages[request];
+        let lost = &self.trace.messages[request];
         lost.is_dropped()
-            && self.traffic.messages[request + 1..].iter().any(|retry| {
+            && self.trace.messages[request + 1..].iter().any(|retry| {
                 (&retry.sent.src, &retry.sent.dest, &retry.kind)
                     == (&lost.sent.src, &lost.sent.dest, &lost.kind)
                     && content(retry).eq(content(lost))
@@ -200,7 +200,7 @@ impl<'a> Suspects<'a> {
         });
         updates.filter_map(|(index, old)| {
             let arrived = old.arrivals().next().filter(|time| *time <= self.end)?;
-            let later = self.traffic.messages[index + 1..].iter();
+            let later = self.trace.messages[index + 1..].iter();
             let new = later
                 .take_while(|message| message.sent.time <= arrived)
                 .find(|new| {
@@ -222,11 +222,11 @@ impl<'a> Suspects<'a> {
     }
 }
 
-fn key<'m>(message: &'m Message<'_>) -> Option<&'m Edn> {
+fn key(message: &Message) -> Option<&Edn> {
     message.body.field("key")
 }
 
-fn content<'m>(message: &'m Message<'_>) -> impl Iterator<Item = &'m (String, Edn)> {
+fn content(message: &Message) -> impl Iterator<Item = &(String, Edn)> {
     message
         .body
         .fields

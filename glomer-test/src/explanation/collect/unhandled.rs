@@ -10,6 +10,7 @@ use glomer_engine::internal::engine::journal::{EventKind, NetEvent};
 
 use crate::explanation::draft::Focus;
 use crate::explanation::facts::UnseenError;
+use crate::trace::infer::is_error_of;
 
 /// Returns the errors of a run: first those at the delivery of a message that the reason cites, and then those of
 /// its nodes.
@@ -29,7 +30,7 @@ pub(super) fn errors<'a>(focus: &Focus, run: &'a Run) -> Vec<UnseenError<'a>> {
                 event,
                 deliveries
                     .iter()
-                    .find(|delivery| event.follows(delivery, delivery.time)),
+                    .find(|delivery| is_error_of(&run.journal, event, delivery, delivery.time)),
             )
         })
         .collect();

@@ -5,13 +5,13 @@ use std::borrow::Cow;
 use glomer_engine::internal::engine::readable;
 
 use super::journal_body::JournalBody;
-use super::traffic::Message;
+use crate::trace::Message;
 
 /// The fields that only connect a reply with its request.
 const IDS: [&str; 2] = ["msg_id", "in_reply_to"];
 
 /// Returns the type of a message and its fields, without its ids: `decide tx=7 commit=true`.
-pub(crate) fn content(message: &Message<'_>) -> String {
+pub(crate) fn content(message: &Message) -> String {
     match readable(&message.sent.body) {
         // The journal may have only the start of a body.
         Cow::Borrowed(body) if body.ends_with('}') => message.kind.clone() + &data(&message.body),
@@ -20,7 +20,7 @@ pub(crate) fn content(message: &Message<'_>) -> String {
 }
 
 /// Returns the ids of a message, each behind a space.
-pub(crate) fn ids(message: &Message<'_>) -> String {
+pub(crate) fn ids(message: &Message) -> String {
     fields(&message.body, |name| IDS.contains(&name))
 }
 

@@ -6,26 +6,24 @@ pub mod journal_body;
 pub(super) mod messages;
 pub(crate) mod slice;
 pub(super) mod store_calls;
-pub(crate) mod topics;
-pub(crate) mod traffic;
 
 use std::cell::OnceCell;
+use std::sync::Arc;
 
 use glomer_checkers_core::internal::Topic;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
-use glomer_engine::internal::engine::journal::involves_client;
+use glomer_engine::internal::engine::journal::{NetEvent, involves_client};
 
 pub use self::messages::hops::hops;
-use self::traffic::Traffic;
-pub use self::traffic::kind_of;
 use crate::checks::Symptom;
 use crate::judge::Trial;
+pub(crate) use crate::trace::MAX_EVENTS;
+use crate::trace::Trace;
+pub use crate::trace::kind_of;
 
 /// In a run with at most this many operations, as after shrinking, each of them may cause the failure.
 const FEW_OPERATIONS: usize = 10;
-/// Of a journal with more events, only the messages around the subjects are read.
-pub(crate) const MAX_EVENTS: usize = 50_000;
 
 pub(crate) fn is_small(run: &Run) -> bool {
     !run.schedule.nodes.is_empty() && run.schedule.operations.len() <= FEW_OPERATIONS
@@ -38,7 +36,8 @@ pub(crate) struct Index<'a> {
     /// The symptom of the node that was stuck first.
     pub(crate) stuck: Option<&'a Symptom>,
     pub(crate) topics: &'a [Topic],
-    traffic: OnceCell<Traffic<'a>>,
+    trial: Option<&'a Trial>,
+    trace: OnceCell<Arc<Trace>>,
 }
 
 impl<'a> Index<'a> {
@@ -48,7 +47,8 @@ impl<'a> Index<'a> {
             plan,
             stuck,
             topics: &[],
-            traffic: OnceCell::new(),
+            trial: None,
+            trace: OnceCell::new(),
         }
     }
 
@@ -56,6 +56,7 @@ impl<'a> Index<'a> {
     pub(crate) fn of_trial(trial: &'a Trial, stuck: Option<&'a Symptom>) -> Index<'a> {
         Index {
             topics: trial.topics(),
+            trial: Some(trial),
             ..Index::new(&trial.run, &trial.plan, stuck)
         }
     }
@@ -70,7 +71,7 @@ impl<'a> Index<'a> {
                 .all(|event| involves_client(&event.src, &event.dest))
     }
 
-    /// Returns the time from which [`traffic`](Index::traffic) has all messages.
+    /// Returns the time from which [`trace`](Index::trace) has all messages.
     fn complete_since(&self) -> i64 {
         let journal = &self.run.journal;
         let first = journal
@@ -82,8 +83,8 @@ impl<'a> Index<'a> {
     /// Returns the messages. They are read on the first call, because shrinking judges many runs that need none.
     ///
     /// Of a long run, these are the last ones, those of the stuck node's clients, and those during its first failures.
-    pub(crate) fn traffic(&self) -> &Traffic<'_> {
-        self.traffic.get_or_init(|| {
+    pub(crate) fn trace(&self) -> &Trace {
+        self.trace.get_or_init(|| {
             let last = self.complete_since();
             let failures = self
                 .stuck
@@ -93,14 +94,17 @@ impl<'a> Index<'a> {
             let writes = self.stuck.iter().flat_map(|stuck| stuck.writes.first());
             let first = Vec::from_iter(first.map(|op| op.index).chain(writes.copied()));
 
-            Traffic::around(self.run, self.plan, &first, |event| {
+            let also = |event: &NetEvent| {
                 let is_of_stuck_node = self.stuck.is_some_and(|stuck| {
                     event.time >= stuck.since()
                         && [&*event.src, &*event.dest].contains(&&*stuck.node)
                 });
                 event.time >= last || is_of_stuck_node && involves_client(&event.src, &event.dest)
-            })
-            .about(self.topics)
+            };
+            match self.trial {
+                Some(trial) => trial.trace_around(&first, also),
+                None => Arc::new(Trace::around(self.run, self.plan, &first, also)),
+            }
         })
     }
 }

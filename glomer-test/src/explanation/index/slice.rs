@@ -2,12 +2,12 @@
 
 use glomer_runtime::driver::is_client;
 
-use super::traffic::{Message, Traffic};
+use crate::trace::{Message, Trace};
 
 /// Maximum number of messages in each part of a slice. Heartbeats and retries may follow each other without end.
 const MAX_MESSAGES: usize = 60;
 
-/// The messages between nodes that belong to an operation, as indices into the traffic.
+/// The messages between nodes that belong to an operation, as indices into the trace.
 pub(crate) struct Slice {
     /// The messages that decided the result, the nearest to it first.
     pub(crate) decisive: Vec<usize>,
@@ -17,23 +17,23 @@ pub(crate) struct Slice {
 
 impl Slice {
     /// Returns the slices of the first operations, in their order.
-    pub(crate) fn all(traffic: &Traffic<'_>, operations: &[usize]) -> Vec<Slice> {
+    pub(crate) fn all(trace: &Trace, operations: &[usize]) -> Vec<Slice> {
         let first = operations.iter().take(super::FEW_OPERATIONS);
         first
-            .map(|operation| Slice::new(traffic, *operation))
+            .map(|operation| Slice::new(trace, *operation))
             .collect()
     }
 
-    fn new(traffic: &Traffic<'_>, operation: usize) -> Slice {
-        let messages = &traffic.messages;
-        let ends = traffic.for_operations(&[operation]);
+    fn new(trace: &Trace, operation: usize) -> Slice {
+        let messages = &trace.messages;
+        let ends = trace.for_operations(&[operation]);
         let start = ends.first().map_or(0, |first| messages[*first].sent.time);
         let mut decisive: Vec<usize> = ends.iter().rev().copied().collect();
         for next in 0..MAX_MESSAGES {
             let Some(&index) = decisive.get(next) else {
                 break;
             };
-            for input in inputs(traffic, index) {
+            for input in inputs(trace, index) {
                 if messages[input].last_time() >= start && !decisive.contains(&input) {
                     decisive.push(input);
                 }
@@ -41,7 +41,7 @@ impl Slice {
         }
         decisive.drain(..ends.len());
         decisive.truncate(MAX_MESSAGES);
-        let mut others = Vec::from_iter(traffic.with_consequences(&ends));
+        let mut others = Vec::from_iter(trace.with_consequences(&ends));
         others.retain(|index| !messages[*index].involves_client() && !decisive.contains(index));
         others.truncate(MAX_MESSAGES);
         // If no message led to a reply, all that happened while the client waited may matter.
@@ -60,9 +60,9 @@ impl Slice {
 ///
 /// A node that counts a quorum in its state acts on the last vote. So each cause brings the earlier answers to the
 /// same multicast with it.
-pub(crate) fn inputs(traffic: &Traffic<'_>, index: usize) -> Vec<usize> {
-    let messages = &traffic.messages;
-    let question = |answer: &Message<'_>| {
+pub(crate) fn inputs(trace: &Trace, index: usize) -> Vec<usize> {
+    let messages = &trace.messages;
+    let question = |answer: &Message| {
         let asked = &messages[answer.request.or(answer.causes.first().copied())?];
         (asked.sent.src == answer.sent.dest).then_some((
             &asked.sent.src,

@@ -10,7 +10,7 @@ use glomer_engine::workloads::Echo;
 use super::*;
 use crate::explanation::experiments::{Cause, RestartChanges};
 use crate::explanation::facts::Evidence;
-use crate::explanation::index::traffic::Traffic;
+use crate::trace::Trace;
 
 /// Returns a run with the messages 0 and 1.
 fn run_with_two_messages() -> Run {
@@ -48,10 +48,10 @@ fn identity(fact: &Fact<'_>) -> (Option<Cause>, Option<String>) {
 #[test]
 fn each_rule_selects_its_facts() {
     let run = run_with_two_messages();
-    let traffic = Traffic::new(&run, &Plan::of(AnyWorkload::new(Echo), 1), |_| true);
+    let trace = Trace::new(&run, &Plan::of(AnyWorkload::new(Echo), 1), |_| true);
     let copy = |index: usize| {
         Fact::Suspect(Suspect::Copy {
-            message: &traffic.messages[index],
+            message: &trace.messages[index],
             times: [0, 1],
         })
     };

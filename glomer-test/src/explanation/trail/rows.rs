@@ -20,14 +20,15 @@ use super::timeline::{Position, Sighted, Timeline};
 use super::writes::{CitedWrite, Operation};
 use super::{Event, Reply, Row, Sight, Trail, Turn, TurnMessage, summary};
 use crate::explanation::index::journal_body::JournalBody;
-use crate::explanation::index::traffic::{Traffic, kind_of};
+use crate::trace::infer::Inferred;
+use crate::trace::{Trace, kind_of};
 
 /// Maximum number of messages that a trail lists for the page.
 const MAX_MESSAGES: usize = 1_000;
 
 /// Returns the trails of the writes that a replay followed, in the order of its markers.
 pub(crate) fn trails(writes: &[CitedWrite<'_>], follow: &Follow, replay: &Run) -> Vec<Trail> {
-    let timeline = Timeline::new(replay);
+    let timeline = Timeline(replay);
     let trails = writes.iter().enumerate().map(|(index, write)| {
         let reader = TrailReader {
             write,
@@ -58,8 +59,8 @@ impl PendingRow {
             time: sighted.time,
             position: sighted.position,
             node: sighted.node.to_owned(),
-            function: sighted.step().and_then(|step| step.function.clone()),
-            message: sighted.step().and_then(|step| step.message),
+            function: sighted.step.and_then(|step| step.function.clone()),
+            message: sighted.step.and_then(|step| step.input.message()),
             event,
         }
     }
@@ -175,7 +176,7 @@ impl<'a> TrailReader<'a> {
     fn steps_by_message(&self) -> HashMap<u64, Vec<Sighted<'a>>> {
         let mut steps: HashMap<u64, Vec<Sighted<'a>>> = HashMap::new();
         for sighted in self.timeline.all() {
-            if let Some(id) = sighted.step().and_then(|step| step.message) {
+            if let Some(id) = sighted.step.and_then(|step| step.input.message()) {
                 steps.entry(id).or_default().push(sighted);
             }
         }
@@ -215,12 +216,12 @@ impl<'a> TrailReader<'a> {
     /// Returns the row for the first reply to an operation, if it got one.
     fn reply_row(&self, operation: &Operation<'_>) -> Option<PendingRow> {
         let index = operation.begun.index;
-        let ids = Traffic::numbers_by_operation(self.replay, &[index].into()).remove(&index)?;
+        let ids = Trace::numbers_by_operation(self.replay, &[index].into()).remove(&index)?;
         let sent = self.events().find(|event| {
             event.kind == EventKind::Send && is_client(&event.dest) && ids.contains(&event.id)
         })?;
 
-        let step = self.step_of_reply(&sent, operation.begun.time);
+        let step = self.timeline.sender_of(sent.id);
         let position = step.map_or(self.timeline.end_of(sent.time), |step| step.position);
 
         let writer = &self.write.writer;
@@ -261,34 +262,6 @@ impl<'a> TrailReader<'a> {
         }
     }
 
-    /// Returns the step that sent a reply, which may then have waited for the disk.
-    ///
-    /// A step names only the client, which may also get the replies to its previous and its next operation in this
-    /// time. So count that client's replies backwards, from the last one of the same moment.
-    fn step_of_reply(&self, sent: &NetEvent, since: i64) -> Option<Sighted<'a>> {
-        let later_replies = self
-            .replay
-            .journal
-            .since(sent.time)
-            .take_while(|event| event.time == sent.time)
-            .filter(|event| event.kind == EventKind::Send)
-            .skip_while(|event| event.id != sent.id)
-            .skip(1)
-            .filter(|event| event.src == sent.src && event.dest == sent.dest)
-            .count();
-
-        let mut replying_steps = Vec::new();
-        for sighted in self.timeline.between(since, sent.time) {
-            if let Some(step) = sighted.step()
-                && *sighted.node == *sent.src
-            {
-                let replies = step.clients.iter().filter(|client| **client == *sent.dest);
-                replying_steps.extend(replies.map(|_| sighted));
-            }
-        }
-        replying_steps.into_iter().nth_back(later_replies)
-    }
-
     /// Returns a row at its step. Without one, the row follows all sightings of its instant.
     fn row(&self, step: Option<Sighted<'a>>, node: &str, time: i64, event: Event) -> PendingRow {
         match step {
@@ -309,15 +282,10 @@ impl<'a> TrailReader<'a> {
         let ids: HashSet<u64> = rows.iter().filter_map(|row| row.message).collect();
         let times: HashSet<i64> = rows.iter().map(|row| row.time).collect();
         let mut messages: HashMap<u64, Cow<'_, NetEvent>> = HashMap::new();
-        let mut deliveries: HashMap<(i64, String), Vec<u64>> = HashMap::new();
         let mut carriers: HashSet<u64> = HashSet::new();
         for event in self.events() {
             if !ids.contains(&event.id) && !times.contains(&event.time) {
                 continue;
-            }
-            if event.kind == EventKind::Recv {
-                let turn = (event.time, event.dest.to_string());
-                deliveries.entry(turn).or_default().push(event.id);
             }
             if self.carries_value(&event) {
                 carriers.insert(event.id);
@@ -325,9 +293,10 @@ impl<'a> TrailReader<'a> {
             messages.insert(event.id, event);
         }
 
+        let at_rows = self.events().filter(|event| times.contains(&event.time));
+        let inferred = Inferred::new(&self.replay.journal, at_rows, 0);
         let rows = rows.into_iter().map(|row| {
-            let delivered = deliveries.get(&(row.time, row.node.clone()));
-            let id = handled_message(&row, delivered.map_or(&[], Vec::as_slice));
+            let id = handled_message(&row, &inferred);
             let message = id
                 .and_then(|id| messages.get(&id))
                 .map(|event| TurnMessage {
@@ -419,17 +388,16 @@ impl<'a> TrailReader<'a> {
     }
 }
 
-/// Returns the number of the message behind a row. `delivered` has those that its node got at its time.
-fn handled_message(row: &PendingRow, delivered: &[u64]) -> Option<u64> {
+/// Returns the number of the message behind a row.
+fn handled_message(row: &PendingRow, inferred: &Inferred) -> Option<u64> {
     if matches!(
         row.event,
         Event::Restarted { .. } | Event::Changed { is_late: true, .. }
     ) {
         return None;
     }
-    // A program that names no function was handling the only message of its turn.
-    match (row.message, &row.function, delivered) {
-        (None, None, [only]) => Some(*only),
+    match (row.message, &row.function) {
+        (None, None) => inferred.only_step(&row.node, row.time)?.input.message(),
         _ => row.message,
     }
 }

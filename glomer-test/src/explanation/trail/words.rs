@@ -177,13 +177,14 @@ impl Row {
         event
     }
 
-    fn function_name(&self) -> Option<&str> {
-        Some(self.function.as_ref()?.name.as_deref().unwrap_or("a task"))
+    fn function_name(&self) -> Option<String> {
+        Some(self.function.as_ref()?.label(""))
     }
 
     /// Names the function and its message: `append from n1`, `write, on ack from n1`, or `tick`.
     fn cause(&self) -> String {
         let function = self.function_name();
+        let function = function.as_deref();
         let Some(message) = &self.turn.message else {
             return function.unwrap_or_default().to_owned();
         };

@@ -12,8 +12,8 @@ use crate::explanation::collect::cited;
 use crate::explanation::draft::Focus;
 use crate::explanation::index::Index;
 use crate::explanation::index::content::content;
-use crate::explanation::index::traffic::Traffic;
 use crate::explanation::trail::Trail;
+use crate::trace::Trace;
 
 /// Maximum number of rows.
 pub(crate) const MAX_ROWS: usize = 25;
@@ -83,7 +83,7 @@ fn wrong_answer(all: &[Turn], focus: &Focus, failure: Failure) -> Option<usize> 
 }
 
 /// Returns the indices of the turns that have a row in any run: those that began the `needed`
-/// operations, the last restarts that no trail shows, the wrong answer, and the last changes of its
+/// operations, the last restarts that no trail shows, the first panic, the wrong answer, and the last changes of its
 /// node. Each node has only one restart, and each function one change.
 fn key_turns(
     all: &[Turn],
@@ -119,6 +119,7 @@ fn key_turns(
     turns
         .map(|(index, _)| index)
         .chain(answer)
+        .chain(all.iter().position(|turn| turn.has_panicked))
         .chain(beginnings)
         .collect()
 }
@@ -258,8 +259,8 @@ fn rank(
     needed: &[usize],
     index: &Index<'_>,
 ) -> Vec<(Rank, usize)> {
-    let traffic = index.traffic();
-    let message = |id: u64| Some(&traffic.messages[traffic.index(id)?]);
+    let trace = index.trace();
+    let message = |id: u64| Some(&trace.messages[trace.index(id)?]);
     let keys = cited_keys(focus, index);
     let mut related = related_operations(focus, &keys, index);
     if let Some(last) = all.last()
@@ -275,7 +276,7 @@ fn rank(
 
     let mut seen = HashSet::new();
     let mut ranked = Vec::new();
-    for (position, (turn, owner)) in all.iter().zip(owners(all, traffic)).enumerate() {
+    for (position, (turn, owner)) in all.iter().zip(owners(all, trace)).enumerate() {
         // If a write is missing, gossip that it did not change is news. Otherwise, that is a heartbeat.
         let begins = turn
             .cause()
@@ -333,11 +334,11 @@ fn rank(
 }
 
 /// Returns for each turn the index of the operation on whose behalf it ran, if any.
-fn owners(all: &[Turn], traffic: &Traffic<'_>) -> Vec<Option<usize>> {
+fn owners(all: &[Turn], trace: &Trace) -> Vec<Option<usize>> {
     // A service has no turns, so its reply inherits from the request.
     let request = |id: u64| {
-        let index = traffic.messages[traffic.index(id)?].request?;
-        Some(traffic.messages[index].sent.id)
+        let index = trace.messages[trace.index(id)?].request?;
+        Some(trace.messages[index].sent.id)
     };
     let mut of_messages: HashMap<u64, usize> = HashMap::new();
     let owners = all.iter().map(|turn| {

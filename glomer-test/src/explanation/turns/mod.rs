@@ -52,6 +52,9 @@ pub struct Turn {
     pub more_changes: usize,
     /// The messages that it sent.
     pub sent: Vec<Quote>,
+    /// Whether it panicked, or reported another error that fails a test.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_panicked: bool,
 }
 
 /// What caused a turn.
@@ -107,6 +110,6 @@ impl Turn {
     }
 
     fn has_effect(&self) -> bool {
-        !self.changes.is_empty() || !self.sent.is_empty()
+        !self.changes.is_empty() || !self.sent.is_empty() || self.has_panicked
     }
 }

@@ -1,19 +1,20 @@
 //! Reads the turns of a run from the steps that its replay saw.
 
-use std::collections::{HashMap, HashSet, VecDeque};
+use std::collections::{HashMap, HashSet};
 
-use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::internal::{Topic, shortened};
+use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::sightings::{Seen, Sighting};
-use glomer_runtime::internal::{FollowedStep, message_key};
+use glomer_engine::internal::engine::steps::Step;
+use glomer_runtime::internal::{StepEnd, StepInput};
 
 use super::{Input, Quote, Turn};
 use crate::explanation::differences::changes;
 use crate::explanation::index::Index;
 use crate::explanation::index::content::{content, data};
 use crate::explanation::index::journal_body::JournalBody;
-use crate::explanation::index::topics::Relevance;
-use crate::explanation::index::traffic::{Message, Traffic};
+use crate::trace::topics::Relevance;
+use crate::trace::{Message, Trace};
 
 /// Maximum number of changes of a turn, and of the characters of a path or a value.
 const MAX_CHANGES: usize = 4;
@@ -22,29 +23,30 @@ const MAX_VALUE: usize = 50;
 const MAX_CONTENT: usize = 70;
 const MAX_ERROR: usize = 200;
 
-/// Returns all turns, oldest first.
-pub(crate) fn turns(sightings: &[Sighting], index: &Index<'_>) -> Vec<Turn> {
-    let nodes = &index.run.schedule.nodes;
-    let restarts = sightings
-        .iter()
-        .filter(|sighting| matches!(sighting.seen, Seen::Restart));
-    let restarts = restarts.map(|restart| (&*nodes[restart.node], restart.time));
-    let mut reader = Reader::new(index, restarts.collect());
+/// Returns all turns of a replay, oldest first. `index` is that of the run, which has the same messages.
+pub(crate) fn turns(replay: &Run, index: &Index<'_>) -> Vec<Turn> {
+    let mut reader = Reader {
+        trace: index.trace(),
+        topics: index.topics,
+        states: HashMap::new(),
+        restarting: HashSet::new(),
+    };
     let mut turns: Vec<Turn> = Vec::new();
-    for Sighting { time, node, seen } in sightings {
-        let node = nodes[*node].as_str();
+    for Sighting { time, node, seen } in &replay.sightings.all {
+        let node = replay.schedule.nodes[*node].as_str();
         match seen {
             Seen::Restart if *time >= 0 => reader.restarting.extend([node]),
-            Seen::Step(step) => {
-                let turn = reader.turn(*time, node, step);
-                // The call of an async handler does nothing, and its first poll follows at once.
-                turns.pop_if(|last| {
-                    !last.has_effect()
-                        && (last.time, &last.node, &last.function)
-                            == (turn.time, &turn.node, &turn.function)
-                        && (&last.input, &last.timer) == (&turn.input, &turn.timer)
-                });
-                turns.push(turn);
+            Seen::Step(after) => {
+                let step = match after.number {
+                    Some(number) => replay.journal.steps[number].clone(),
+                    None => reader
+                        .trace
+                        .inferred
+                        .only_step(node, *time)
+                        .cloned()
+                        .unwrap_or_default(),
+                };
+                turns.push(reader.turn(*time, node, step, after.state.as_deref()));
             }
             _ => {}
         }
@@ -53,77 +55,41 @@ pub(crate) fn turns(sightings: &[Sighting], index: &Index<'_>) -> Vec<Turn> {
 }
 
 struct Reader<'a> {
-    traffic: &'a Traffic<'a>,
+    trace: &'a Trace,
     topics: &'a [Topic],
-    /// The messages that no step has claimed yet, by their sender and their key, oldest first.
-    unclaimed: HashMap<(&'a str, String), VecDeque<&'a Message<'a>>>,
-    /// The claimed requests, by their sender and their `msg_id`.
-    requests: HashMap<(&'a str, i64), &'a Message<'a>>,
-    deliveries: HashMap<(&'a str, i64), Vec<&'a Message<'a>>>,
     states: HashMap<&'a str, &'a str>,
-    /// The node and the time of each restart.
-    restarts: Vec<(&'a str, i64)>,
     /// The nodes that have shown no state since their restart.
     restarting: HashSet<&'a str>,
 }
 
 impl<'a> Reader<'a> {
-    fn new(index: &'a Index<'_>, restarts: Vec<(&'a str, i64)>) -> Reader<'a> {
-        let traffic = index.traffic();
-        let mut unclaimed: HashMap<_, VecDeque<_>> = HashMap::new();
-        let mut deliveries: HashMap<_, Vec<_>> = HashMap::new();
-        for message in &traffic.messages {
-            let sent = &*message.sent;
-            let key = message_key(&sent.dest, &sent.body);
-            unclaimed
-                .entry((&*sent.src, key))
-                .or_default()
-                .push_back(message);
-            for time in message.arrivals() {
-                deliveries
-                    .entry((&*sent.dest, time))
-                    .or_default()
-                    .push(message);
-            }
-        }
-        Reader {
-            traffic,
-            topics: index.topics,
-            unclaimed,
-            requests: HashMap::new(),
-            deliveries,
-            states: HashMap::new(),
-            restarts,
-            restarting: HashSet::new(),
-        }
-    }
-
-    fn turn(&mut self, time: i64, node: &'a str, step: &'a FollowedStep) -> Turn {
-        let input = self.input(time, node, step);
-        let timer = step.timer.as_deref().map(JournalBody::parse);
-        let mut changed = step.state.as_ref().map_or(Vec::new(), |state| {
+    fn turn(&mut self, time: i64, node: &'a str, step: Step, state: Option<&'a str>) -> Turn {
+        let has_restarted = state.is_some() && self.restarting.remove(node);
+        let input = if has_restarted {
+            Input::Restart
+        } else {
+            self.input(&step)
+        };
+        let timer = match &step.input {
+            StepInput::Timer(body) => Some(JournalBody::parse(body)),
+            _ => None,
+        };
+        let mut changed = state.map_or(Vec::new(), |state| {
             changes(self.states.insert(node, state).unwrap_or_default(), state)
         });
         changed.sort_by_cached_key(|(path, _)| !is_entry_of(path, self.topics));
         let short = |text: &String| shortened(text, MAX_VALUE);
         let first_changes = changed.iter().take(MAX_CHANGES);
 
-        let mut sent = Vec::new();
-        for key in &step.sent {
-            let Some(message) = self.claim(time, node, key) else {
-                continue;
-            };
-            if let Some(msg_id) = message.body.field("msg_id").and_then(Edn::as_int) {
-                self.requests.insert((node, msg_id), message);
-            }
-            if !message.sets_up() {
-                sent.push(quote(message, &message.sent.dest));
-            }
-        }
+        let sent = step.sent.iter().filter_map(|id| self.message(*id));
+        let sent = sent
+            .map(|message| quote(message, &message.sent.dest))
+            .collect();
         let mut turn = Turn {
             time,
             node: node.to_owned(),
-            function: step.function.clone(),
+            function: step.function,
+            has_panicked: step.end >= StepEnd::Panicked,
             input,
             timer: timer
                 .as_ref()
@@ -135,10 +101,9 @@ impl<'a> Reader<'a> {
             more_changes: changed.len().saturating_sub(MAX_CHANGES),
             sent,
         };
-        let message = |quote: &Quote| Some(&self.traffic.messages[self.traffic.index(quote.id)?]);
         let of_messages = turn
             .messages()
-            .filter_map(message)
+            .filter_map(|quote| self.message(quote.id))
             .map(|message| message.relevance);
         let of_timer = timer.map(|timer| Relevance::new(&timer, self.topics));
         turn.is_on_topic = of_messages.chain(of_timer).max() == Some(Relevance::OnTopic)
@@ -148,43 +113,24 @@ impl<'a> Reader<'a> {
         turn
     }
 
-    /// Returns the message that a step sent, unless a crash kept it from leaving. It may have waited for the disk.
-    fn claim(&mut self, time: i64, node: &'a str, key: &str) -> Option<&'a Message<'a>> {
-        let waiting = self.unclaimed.get_mut(&(node, key.to_owned()))?;
-        let delay = time + 1..=waiting.front()?.sent.time;
-        let mut restarts = self.restarts.iter();
-        if restarts.any(|(restarted, time)| *restarted == node && delay.contains(time)) {
-            return None;
-        }
-        waiting.pop_front()
+    /// Returns a message, unless it sets up a node.
+    fn message(&self, id: u64) -> Option<&'a Message> {
+        Some(&self.trace.messages[self.trace.index(id)?]).filter(|message| !message.sets_up())
     }
 
-    fn input(&mut self, time: i64, node: &'a str, step: &FollowedStep) -> Input {
-        if step.state.is_some() && self.restarting.remove(node) {
-            return Input::Restart;
-        }
-        let message = match (
-            step.message,
-            self.deliveries.get(&(node, time)).map(Vec::as_slice),
-        ) {
-            (Some(id), _) => self
-                .traffic
-                .index(id)
-                .map(|index| &self.traffic.messages[index]),
-            // A program that names no function was handling the only message of its turn.
-            (None, Some([only])) if step.function.is_none() => Some(*only),
-            (None, _) => None,
+    fn input(&self, step: &Step) -> Input {
+        let input = match step.input {
+            StepInput::Message(id) => self
+                .message(id)
+                .map(|message| Input::Message(quote(message, &message.sent.src))),
+            StepInput::Timeout {
+                request: Some(id), ..
+            } => self
+                .message(id)
+                .map(|request| Input::Timeout(quote(request, &request.sent.dest))),
+            _ => None,
         };
-        let timed_out = step
-            .timeout
-            .and_then(|msg_id| self.requests.get(&(node, msg_id.cast_signed())));
-        match (message, timed_out) {
-            (Some(message), _) if !message.sets_up() => {
-                Input::Message(quote(message, &message.sent.src))
-            }
-            (None, Some(request)) => Input::Timeout(quote(request, &request.sent.dest)),
-            _ => Input::None,
-        }
+        input.unwrap_or_default()
     }
 }
 
@@ -197,7 +143,7 @@ fn is_entry_of(path: &str, topics: &[Topic]) -> bool {
     })
 }
 
-fn quote(message: &Message<'_>, peer: &str) -> Quote {
+fn quote(message: &Message, peer: &str) -> Quote {
     let max = if message.kind == "error" {
         MAX_ERROR
     } else {

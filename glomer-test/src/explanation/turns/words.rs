@@ -107,7 +107,7 @@ impl Turn {
         let input = match &self.input {
             Input::None => match &self.timer {
                 Some(timer) => format!("{timer} (timer)"),
-                None => return self.function.as_ref().map_or("a turn", name).to_owned(),
+                None => return self.function.as_ref().map_or("a turn".to_owned(), name),
             },
             Input::Restart => "restart".to_owned(),
             Input::Timeout(request) => format!("timeout of {} #{}", request.kind, request.id),
@@ -121,7 +121,7 @@ impl Turn {
             }) => format!("{content} #{id} from {peer}"),
         };
         match self.function.as_ref().map(name) {
-            Some(name) if input.split(' ').next() != Some(name) => format!("{name}, on {input}"),
+            Some(name) if input.split(' ').next() != Some(&name) => format!("{name}, on {input}"),
             _ => input,
         }
     }
@@ -135,7 +135,8 @@ impl Turn {
                 _ => format!("{path} {old} → {new}"),
             }
         });
-        let mut parts = Vec::from_iter(changes);
+        let mut parts = Vec::from_iter(self.has_panicked.then(|| "reported an error".to_owned()));
+        parts.extend(changes);
         parts.extend((self.more_changes > 0).then(|| counted(self.more_changes, "more change")));
 
         let mut groups = self
@@ -189,6 +190,6 @@ impl Turn {
     }
 }
 
-fn name(function: &SourceFunction) -> &str {
-    function.name.as_deref().unwrap_or("a task")
+fn name(function: &SourceFunction) -> String {
+    function.label("")
 }

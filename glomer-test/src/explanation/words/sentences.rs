@@ -26,9 +26,9 @@ use crate::explanation::experiments::{RestartChanges, Stall};
 use crate::explanation::facts::{
     CopiedRequest, Evidence, Fact, Request, StaleRead, Suspect, UnseenError,
 };
-use crate::explanation::index::traffic::Message;
 use crate::explanation::text::{seconds, without_middle_lines};
 use crate::printable::printable;
+use crate::trace::Message;
 
 /// Maximum number of characters of a body.
 const MAX_BODY: usize = 90;
@@ -250,7 +250,7 @@ fn works_when_healed(answers: &Answers, latency: Duration) -> String {
 }
 
 /// Names a message: `cas #5 from n0 to seq-kv`.
-fn name(Message { kind, sent, .. }: &Message<'_>) -> String {
+fn name(Message { kind, sent, .. }: &Message) -> String {
     format!("{kind} #{} from {} to {}", sent.id, sent.src, sent.dest)
 }
 
@@ -288,11 +288,8 @@ fn quoted(line: &str) -> String {
 }
 
 /// Names a function: `` `join` at src/main.rs:17 ``.
-fn located(SourceFunction { name, location }: &SourceFunction) -> String {
-    let name = name
-        .as_ref()
-        .map_or("a task".to_owned(), |name| format!("`{name}`"));
-    format!("{name} at {location}").replace(char::is_control, " ")
+fn located(function: &SourceFunction) -> String {
+    function.to_string().replace(char::is_control, " ")
 }
 
 fn restart_changes(restart: &RestartChanges) -> String {
@@ -431,8 +428,8 @@ fn with_suspect(mut reason: Reason, suspect: &Suspect<'_>) -> Reason {
         .with_subjects(suspect.messages().into_iter().map(Subject::Sent))
 }
 
-fn fate_of_call(request: &Message<'_>, reply: Option<&Message<'_>>) -> String {
-    let arrival = |message: &Message<'_>| match message.arrivals().next() {
+fn fate_of_call(request: &Message, reply: Option<&Message>) -> String {
+    let arrival = |message: &Message| match message.arrivals().next() {
         Some(time) => Ok(seconds(time)),
         None if message.ends.is_empty() => Err("was still in flight at the end"),
         None => Err("never arrived"),
@@ -452,7 +449,7 @@ fn fate_of_call(request: &Message<'_>, reply: Option<&Message<'_>>) -> String {
     }
 }
 
-fn last_event(message: &Message<'_>, unanswered: Option<&Message<'_>>, until: i64) -> String {
+fn last_event(message: &Message, unanswered: Option<&Message>, until: i64) -> String {
     let fate = match message.ends[..] {
         [] => "left",
         _ if message.is_dropped() => "was dropped",

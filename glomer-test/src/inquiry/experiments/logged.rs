@@ -50,8 +50,8 @@ fn failing_turn(trial: &Trial, why: &Explanation) -> Option<TurnLog> {
     let first = *why.decisive_reason()?.operations().first()?;
     let operation = trial.run.entries().find(|op| op.index == first)?;
     let index = Index::of_trial(trial, symptom);
-    let traffic = index.traffic();
-    let request = &traffic.messages[telling_request(operation, symptom, traffic)?];
+    let trace = index.trace();
+    let request = &trace.messages[telling_request(operation, symptom, trace)?];
     Some(TurnLog {
         node: request.sent.dest.to_string(),
         time: request.arrivals().next()?,

@@ -6,7 +6,7 @@ use glomer_checkers_core::internal::ReasonExt;
 use glomer_checkers_core::verdict::Reason;
 use glomer_engine::internal::Follow;
 use glomer_engine::internal::drivers::run::Run;
-use glomer_engine::internal::engine::sightings::{BEFORE_START, Sighting};
+use glomer_engine::internal::engine::sightings::BEFORE_START;
 use glomer_engine::workloads::Markers;
 use glomer_runtime::internal::WHOLE_STATE;
 
@@ -65,12 +65,12 @@ pub(super) fn turns(
     } else {
         failed.max(run.epilogue.cut.unwrap_or(i64::MAX))
     };
-    let Some(sightings) = sightings(trial, failed, end, replayed, budget)? else {
+    let Some(replay) = replay_until(trial, failed, end, replayed, budget)? else {
         return Ok(None);
     };
 
     let index = Index::of_trial(trial, None);
-    let all = read::turns(&sightings, &index);
+    let all = read::turns(&replay, &index);
     let trails = match trails.first() {
         Some(trail) if trail.sight == Sight::Messages => &[],
         _ => trails,
@@ -116,14 +116,14 @@ fn time_of_failure(Trial { run, plan, .. }: &Trial, reason: &Reason) -> i64 {
     *cited::times(&Focus::new(reason), run).end()
 }
 
-/// Returns what a replay sees until `end`, unless it differs from the run or has a gap before the time `failed`.
-fn sightings(
+/// Returns a replay with the sightings until `end`, unless it differs from the run or has a gap before the time `failed`.
+fn replay_until(
     trial: &Trial,
     failed: i64,
     end: i64,
     mut replayed: Option<Run>,
     budget: &mut Budget<'_>,
-) -> io::Result<Option<Vec<Sighting>>> {
+) -> io::Result<Option<Run>> {
     if replayed.is_none() {
         let follow = Follow {
             markers: Markers::default(),
@@ -134,14 +134,15 @@ fn sightings(
         };
         replayed = replay(trial, &follow, budget)?;
     }
-    let Some(Run { mut sightings, .. }) = replayed else {
+    let Some(mut run) = replayed else {
         return Ok(None);
     };
 
     // After a gap, a function would get the changes of others.
+    let sightings = &mut run.sightings;
     let end = sightings.exact_until.map_or(end, |gap| end.min(gap - 1));
     sightings.all.retain(|sighting| sighting.time <= end);
-    Ok((end >= failed).then_some(sightings.all))
+    Ok((end >= failed).then_some(run))
 }
 
 /// Returns the operations of a smallest run that no trail shows. Its failure needs each, even if the reason cites few.

@@ -8,8 +8,6 @@ use glomer_checkers_core::verdict::Reason;
 use glomer_engine::internal::drivers::run::Run;
 
 use crate::explanation::index::is_small;
-use crate::explanation::index::topics::Relevance;
-use crate::explanation::index::traffic::{Message, Traffic};
 use crate::explanation::saving_change::{SavingChange, changes};
 use crate::inquiry::Inquiry;
 use crate::inquiry::base::Base;
@@ -17,6 +15,8 @@ use crate::inquiry::budget::Budget;
 use crate::inquiry::sameness::keeps_results;
 use crate::judge::Ending;
 use crate::judge::Trial;
+use crate::trace::Message;
+use crate::trace::topics::Relevance;
 
 /// Maximum number of messages whose other fate is tried.
 const MAX_TRIED: usize = 50;
@@ -65,7 +65,7 @@ fn candidates(trial: &Trial, why: Option<&Reason>) -> Vec<SavingChange> {
     if run.journal.count() > MAX_EVENTS {
         return Vec::new();
     }
-    let traffic = Traffic::new(run, &trial.plan, |_| true).about(trial.topics());
+    let trace = trial.trace();
     let cited = why.map(Reason::operations).unwrap_or_default();
     let nodes = why.map(Reason::nodes).unwrap_or_default();
     let invoked = run
@@ -77,23 +77,23 @@ fn candidates(trial: &Trial, why: Option<&Reason>) -> Vec<SavingChange> {
         .map(|op| op.time)
         .min();
 
-    let mut subjects = traffic.indices(&why.map(Reason::named_messages).unwrap_or_default());
-    subjects.extend(traffic.for_operations(cited));
-    let mut leading = traffic.causes(&subjects);
+    let mut subjects = trace.indices(&why.map(Reason::named_messages).unwrap_or_default());
+    subjects.extend(trace.for_operations(cited));
+    let mut leading = trace.causes(&subjects);
     leading.extend(subjects);
-    let mut related = traffic.with_consequences(&traffic.select(|message| {
+    let mut related = trace.with_consequences(&trace.select(|message| {
         message
             .operation
             .is_some_and(|index| cited.is_empty() || cited.contains(&index))
     }));
-    related.extend(traffic.indices(why.map(Reason::messages).unwrap_or_default()));
+    related.extend(trace.indices(why.map(Reason::messages).unwrap_or_default()));
     related.extend(&leading);
 
-    let is_near = |message: &Message<'_>| {
+    let is_near = |message: &Message| {
         let is_named = |node: &String| *node == *message.sent.src || *node == *message.sent.dest;
         Some(message.last_time()) >= begin && (nodes.is_empty() || nodes.iter().any(is_named))
     };
-    let ranked = traffic
+    let ranked = trace
         .messages
         .iter()
         .enumerate()
@@ -113,7 +113,7 @@ fn candidates(trial: &Trial, why: Option<&Reason>) -> Vec<SavingChange> {
         });
     let mut ranked: Vec<_> = ranked.collect();
     ranked.sort_unstable();
-    let mut changes = changes(run, &traffic, ranked.into_iter().map(|(.., index)| index.0));
+    let mut changes = changes(run, &trace, ranked.into_iter().map(|(.., index)| index.0));
     changes.truncate(MAX_TRIED);
     changes
 }

@@ -11,10 +11,11 @@ use glomer_runtime::driver::is_client;
 use glomer_runtime::internal::{Lanes, Mark};
 
 use super::{Diagram, seconds, selection, words};
-use crate::explanation::collect::incident::first_error;
+use crate::explanation::collect::incident::{first_error, violation};
 use crate::explanation::index::slice;
-use crate::explanation::index::traffic::{End, Message};
 use crate::explanation::text::{columns, wrap};
+use crate::trace::infer::step_of;
+use crate::trace::{End, Message};
 
 /// Maximum number of characters of a body, unless the whole run is shown.
 const BODY: usize = 110;
@@ -57,7 +58,7 @@ impl Diagram<'_> {
             self.other_rows(shown)
         };
         for index in shown {
-            let message = &self.traffic.messages[*index];
+            let message = &self.trace.messages[*index];
             let row = |time, order: usize, what| Row {
                 time,
                 order: order + 2,
@@ -136,9 +137,7 @@ impl Diagram<'_> {
     /// part or that the first reason names have a lane.
     fn participants(&self, shown: &BTreeSet<usize>) -> Vec<&str> {
         const FEW_NODES: usize = 5;
-        let sent = shown
-            .iter()
-            .map(|index| &self.traffic.messages[*index].sent);
+        let sent = shown.iter().map(|index| &self.trace.messages[*index].sent);
         let named = self.why().map(Reason::nodes).unwrap_or_default().iter();
         let named = named.chain(
             self.report
@@ -163,7 +162,7 @@ impl Diagram<'_> {
     /// Puts the sending and the first end of a message into one row, unless it was late, or something else
     /// happened to its receiver in between. So each lane keeps the order of its node.
     fn join_ends(&self, rows: &mut Vec<Row>) {
-        let messages = &self.traffic.messages;
+        let messages = &self.trace.messages;
         let mut joined: Vec<Row> = Vec::new();
         for row in rows.drain(..) {
             if let What::Ended(index, end, 0) = row.what
@@ -205,7 +204,7 @@ impl Diagram<'_> {
     /// Returns for shown messages how many later ones have the same link, content and fate, and are left out,
     /// and when the last of them was sent.
     fn repetitions(&self, shown: &BTreeSet<usize>) -> HashMap<usize, (usize, i64)> {
-        let messages = &self.traffic.messages;
+        let messages = &self.trace.messages;
         let kinds: HashSet<&str> = shown.iter().map(|index| &*messages[*index].kind).collect();
         let timeouts = self.named_timeouts();
         let mut last = HashMap::new();
@@ -218,7 +217,7 @@ impl Diagram<'_> {
             let key = (
                 &sent.src,
                 &sent.dest,
-                words::likeness(&self.traffic, message),
+                words::likeness(&self.trace, message),
                 selection::fate(message),
                 timeouts
                     .iter()
@@ -238,8 +237,8 @@ impl Diagram<'_> {
 
     /// Names the messages that led to a reply, unless all have a row: ` (after accept_ok from n0, n2)`.
     fn hidden_inputs(&self, index: usize, shown: &BTreeSet<usize>) -> String {
-        let messages = &self.traffic.messages;
-        let inputs = slice::inputs(&self.traffic, index);
+        let messages = &self.trace.messages;
+        let inputs = slice::inputs(&self.trace, index);
         if inputs.iter().all(|input| shown.contains(input)) {
             return String::new();
         }
@@ -269,14 +268,14 @@ impl Diagram<'_> {
 
     /// Names the receivers of a multicast that have no row.
     fn hidden_twins(&self, index: usize, shown: &BTreeSet<usize>) -> String {
-        let messages = &self.traffic.messages;
+        let messages = &self.trace.messages;
         if self.is_whole {
             return String::new();
         }
         let own = selection::multicast(&messages[index]);
         let time = messages[index].sent.time;
         let twins = self
-            .traffic
+            .trace
             .select(|message| message.sent.time == time && selection::multicast(message) == own);
         let (drawn, hidden): (Vec<usize>, Vec<usize>) =
             twins.into_iter().partition(|twin| shown.contains(twin));
@@ -313,7 +312,7 @@ impl Diagram<'_> {
 
     /// Returns whether the first reason gives the time of this end of a message, and that time is not
     /// the one of its sending.
-    fn cites_time(&self, message: &Message<'_>, end: &End) -> bool {
+    fn cites_time(&self, message: &Message, end: &End) -> bool {
         let subject = Subject::Ended(message.sent.id, end.time);
         let cites = |why: &Reason| {
             why.lines_with_subjects()
@@ -332,7 +331,7 @@ impl Diagram<'_> {
         shown: &BTreeSet<usize>,
         repetitions: &HashMap<usize, (usize, i64)>,
     ) -> (String, String) {
-        let messages = &self.traffic.messages;
+        let messages = &self.trace.messages;
         match what {
             What::Note(text) => (lanes.row(Mark::Nothing), text.clone()),
             What::Sign(node, sign, text) => (lanes.row(Mark::Sign(node, *sign)), text.clone()),
@@ -412,21 +411,20 @@ impl Diagram<'_> {
         let run = &self.report.run;
         let failures = [
             (first_error(run), "reports an error"),
-            (run.violation.clone(), "breaks an invariant"),
+            (violation(run), "breaks an invariant"),
         ];
         let failures = failures
             .into_iter()
             .filter_map(|(incident, what)| Some((incident?, what)));
         let failures: Vec<_> = failures.collect();
-        let shown = || shown.iter().map(|index| &self.traffic.messages[*index]);
+        let shown = || shown.iter().map(|index| &self.trace.messages[*index]);
 
         let timers = run.journal.timers();
         let mut ran: BTreeSet<usize> = shown().flat_map(|message| message.timers.clone()).collect();
-        for (incident, _) in &failures {
-            ran.extend((0..timers.len()).filter(|index| {
-                (timers[*index].time, &timers[*index].node) == (incident.time, &incident.node)
-            }));
-        }
+        let failed = failures
+            .iter()
+            .filter_map(|(incident, _)| step_of(&run.journal, incident));
+        ran.extend(failed.flat_map(|step| step.timers));
         let mut rows: Vec<Row> = Vec::new();
         let mut timeouts: BTreeSet<(i64, &str)> = BTreeSet::new();
         for (time, Message { sent, kind, .. }) in
@@ -541,7 +539,7 @@ impl Diagram<'_> {
             // The fault may have dropped a message in its last moment.
             let ends = shown
                 .iter()
-                .flat_map(|index| &self.traffic.messages[*index].ends);
+                .flat_map(|index| &self.trace.messages[*index].ends);
             let drops = ends.filter(|end| end.time == time && end.kind != EventKind::Recv);
             let order = if fault.start < time {
                 drops.map(|end| end.order + 2).max()
@@ -562,7 +560,7 @@ fn is_of_node(change: &Change) -> bool {
 }
 
 /// Names a message: `n0 → n1 #12`.
-fn name(message: &Message<'_>) -> String {
+fn name(message: &Message) -> String {
     let sent = &message.sent;
     format!("{} → {} #{}", sent.src, sent.dest, sent.id)
 }

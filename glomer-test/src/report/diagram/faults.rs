@@ -61,9 +61,9 @@ impl Diagram<'_> {
     }
 
     fn change_lines(&self) -> impl Iterator<Item = (i64, String)> {
-        let changes = self.traffic.changed(&self.report.run).into_iter();
+        let changes = self.trace.changed(&self.report.run).into_iter();
         changes.map(|(change, fate, index)| {
-            let message = &self.traffic.messages[index];
+            let message = &self.trace.messages[index];
             let kind = &message.kind;
             let sent = &message.sent;
             let fate = match fate {
@@ -84,7 +84,7 @@ impl Diagram<'_> {
     /// happens in its absence, so no chain of causes leads to it.
     fn late_lines(&self) -> Vec<(i64, String)> {
         let failure = self.end_of_cited();
-        let late = self.traffic.messages.iter().rev().filter(|message| {
+        let late = self.trace.messages.iter().rev().filter(|message| {
             message.sent.is_late && failure.is_none_or(|end| message.sent.time <= end)
         });
         let lines = late.take(MAX_LATE).filter_map(|message| {

@@ -10,6 +10,7 @@ pub mod words;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
+use std::sync::Arc;
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{Op, OpType};
@@ -19,13 +20,13 @@ use glomer_engine::internal::period::FaultPeriod;
 
 use self::selection::Selection;
 use crate::explanation::index::slice::Slice;
-use crate::explanation::index::topics::Relevance;
-use crate::explanation::index::traffic::Traffic;
 use crate::explanation::index::{MAX_EVENTS, is_small};
 use crate::explanation::text::seconds;
 use crate::explanation::trail::{Row, Sight};
 use crate::report::Report;
 use crate::report::blocks::Blocks;
+use crate::trace::Trace;
+use crate::trace::topics::Relevance;
 
 /// Maximum number of faults in a drawing, unless the whole run is shown.
 const MAX_FAULTS: usize = 8;
@@ -38,7 +39,7 @@ const OVERFLOW: usize = 20;
 #[derive(Debug)]
 pub struct Diagram<'a> {
     report: &'a Report,
-    traffic: Traffic<'a>,
+    trace: Arc<Trace>,
     /// The faults that changed something.
     faults: Vec<&'a FaultPeriod>,
     /// The keys of the cited operations.
@@ -56,7 +57,7 @@ impl<'a> Diagram<'a> {
     /// Returns the text of a whole run: all operations, faults, messages and known states.
     pub fn whole(report: &'a Report, width: usize) -> String {
         let diagram = Diagram::new(report, width, true);
-        let mut text = diagram.text(&(0..diagram.traffic.messages.len()).collect());
+        let mut text = diagram.text(&(0..diagram.trace.messages.len()).collect());
         let run = &report.run;
         let incident = run.violation.as_ref().or(run.first_error.as_ref());
         let states = incident.map(|incident| &incident.states);
@@ -78,14 +79,13 @@ impl<'a> Diagram<'a> {
         let cited = why.map(Reason::operations).unwrap_or_default();
         let mut named = why.map(Reason::named_messages).unwrap_or_default();
         named.extend(report.results.why.trail_rows().filter_map(Row::message));
-        let traffic = if is_whole {
-            Traffic::new(run, &report.plan, |_| true)
+        let trace = if is_whole {
+            report.trace()
         } else {
-            Traffic::around(run, &report.plan, cited, |event| named.contains(&event.id))
+            report.trace_around(cited, |event| named.contains(&event.id))
         };
-        let traffic = traffic.about(report.topics());
         let mut relevance = BTreeMap::new();
-        for message in &traffic.messages {
+        for message in &trace.messages {
             if let Some(operation) = message.operation.filter(|index| !cited.contains(index)) {
                 let known = relevance.entry(operation).or_default();
                 *known = message.relevance.max(*known);
@@ -99,7 +99,7 @@ impl<'a> Diagram<'a> {
                 .flat_map(|op| report.plan.workload.keys_of(op))
                 .collect(),
             report,
-            traffic,
+            trace,
             relevance,
             faults,
             width,
@@ -132,7 +132,7 @@ impl<'a> Diagram<'a> {
         } = Selection::new(self);
         let with_note = |shown: &BTreeSet<usize>| self.text_with_note(shown, way_to_all);
         let rows = |text: &Blocks| crate::explanation::text::rows(&text.to_string(), self.width);
-        let all = self.traffic.select(|message| !message.sets_up());
+        let all = self.trace.select(|message| !message.sets_up());
         if all.len() <= lines {
             let text = with_note(&shown.iter().copied().chain(all).collect());
             if rows(&text) <= lines {
@@ -168,7 +168,7 @@ impl<'a> Diagram<'a> {
             && operations
                 .iter()
                 .any(|(begun, _)| !cited.contains(&begun.index));
-        let is_between_nodes = |index: &usize| !self.traffic.messages[*index].involves_client();
+        let is_between_nodes = |index: &usize| !self.trace.messages[*index].involves_client();
         // The reason of a custom checker or of an invariant may describe no request at all.
         let is_described = !self.report.plan.workload.is_custom() && run.violation.is_none();
         has_other_operation
@@ -184,11 +184,11 @@ impl<'a> Diagram<'a> {
         let Some(why) = report.reasons().next() else {
             return Vec::new();
         };
-        let traffic = Traffic::around(&report.run, &report.plan, why.operations(), |_| false);
-        let slices = Slice::all(&traffic, why.operations()).into_iter();
+        let trace = report.trace_around(why.operations(), |_| false);
+        let slices = Slice::all(&trace, why.operations()).into_iter();
         let indices = slices.flat_map(|slice| [slice.decisive, slice.others].concat());
         indices
-            .map(|index| traffic.messages[index].sent.id)
+            .map(|index| trace.messages[index].sent.id)
             .chain(report.results.why.trail_rows().filter_map(Row::message))
             .collect()
     }
@@ -196,9 +196,9 @@ impl<'a> Diagram<'a> {
     /// Returns the time of the last message of the cited operations. What follows it cannot explain them.
     fn end_of_cited(&self) -> Option<i64> {
         let cited = self.why().map(Reason::operations).unwrap_or_default();
-        let indices = self.traffic.for_operations(cited).into_iter();
+        let indices = self.trace.for_operations(cited).into_iter();
         indices
-            .map(|index| self.traffic.messages[index].last_time())
+            .map(|index| self.trace.messages[index].last_time())
             .max()
     }
 
@@ -230,7 +230,7 @@ impl<'a> Diagram<'a> {
             let count = counted(all.saturating_sub(shown.len()), "message");
             return Some(format!("Left out: {count}."));
         }
-        let messages = self.traffic.messages.iter().enumerate();
+        let messages = self.trace.messages.iter().enumerate();
         let hidden =
             messages.filter(|(index, message)| !shown.contains(index) && !message.sets_up());
         let mut types = BTreeMap::<&str, usize>::new();
@@ -267,7 +267,7 @@ impl<'a> Diagram<'a> {
             faults.sort_by_cached_key(|fault| {
                 let times = shown
                     .iter()
-                    .map(|index| self.traffic.messages[*index].last_time());
+                    .map(|index| self.trace.messages[*index].last_time());
                 let stop = fault.stop.unwrap_or(i64::MAX).max(fault.start);
                 times
                     .map(|time| time.abs_diff(time.clamp(fault.start, stop)))
@@ -290,9 +290,9 @@ impl<'a> Diagram<'a> {
     /// Returns the times of the timeouts that the first reason names. No message is folded across them.
     fn named_timeouts(&self) -> Vec<i64> {
         let named = self.why().map(Reason::named_messages).unwrap_or_default();
-        let indices = self.traffic.indices(&named).into_iter();
+        let indices = self.trace.indices(&named).into_iter();
         indices
-            .filter_map(|index| self.traffic.messages[index].timeout)
+            .filter_map(|index| self.trace.messages[index].timeout)
             .collect()
     }
 

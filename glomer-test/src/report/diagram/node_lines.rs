@@ -9,6 +9,7 @@ use super::drawing::{FAILURE, Row, What};
 use super::{Diagram, MAX_FAULTS};
 use crate::explanation::experiments::ErrorKind;
 use crate::explanation::trail;
+use crate::trace::infer::is_error_of;
 
 const LOG: char = '»';
 const CRASH: char = '†';
@@ -37,7 +38,7 @@ impl Diagram<'_> {
         }
         let mut last = None;
         for event in &run.unhandled {
-            let mut messages = shown.iter().map(|index| &self.traffic.messages[*index]);
+            let mut messages = shown.iter().map(|index| &self.trace.messages[*index]);
             let is_routine = !quoted.contains(event)
                 && self
                     .report
@@ -52,7 +53,7 @@ impl Diagram<'_> {
                         message
                             .ends
                             .iter()
-                            .any(|end| event.follows(&message.sent, end.time))
+                            .any(|end| is_error_of(&run.journal, event, &message.sent, end.time))
                     });
             let Some(time) = event.time else {
                 continue;
@@ -108,7 +109,7 @@ impl Diagram<'_> {
 
     /// Returns the order of the row that delivers the message of a change.
     fn order_of_cause(&self, turn: &trail::Turn, shown: &BTreeSet<usize>) -> Option<usize> {
-        let mut messages = shown.iter().map(|index| &self.traffic.messages[*index]);
+        let mut messages = shown.iter().map(|index| &self.trace.messages[*index]);
         let id = turn.message.as_ref()?.id;
         let message = messages.find(|message| message.sent.id == id)?;
         let mut ends = message.ends.iter();
@@ -156,7 +157,7 @@ impl Diagram<'_> {
     /// Returns the order of the row of the last delivery, for each time and node. The words of the node follow it.
     fn orders_in_turns(&self, shown: &BTreeSet<usize>) -> HashMap<(i64, &str), usize> {
         let mut orders: HashMap<(i64, &str), usize> = HashMap::new();
-        for message in shown.iter().map(|index| &self.traffic.messages[*index]) {
+        for message in shown.iter().map(|index| &self.trace.messages[*index]) {
             for end in message
                 .ends
                 .iter()

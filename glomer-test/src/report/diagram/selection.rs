@@ -11,8 +11,8 @@ use glomer_checkers_core::verdict::Reason;
 
 use super::{Diagram, words};
 use crate::explanation::index::slice::Slice;
-use crate::explanation::index::traffic::{Message, Traffic};
 use crate::explanation::trail::{Event, Trail};
+use crate::trace::{Message, Trace};
 
 /// Maximum number of messages that faults affected, and that the chains between the subjects have.
 const MAX_LINKS: usize = 30;
@@ -31,7 +31,7 @@ const BEFORE_LOSS: usize = 5;
 /// A type is periodic if it occurs in this many eighths of the run.
 const PERIODIC: u32 = 6;
 
-/// The messages of a diagram, as indices into the traffic.
+/// The messages of a diagram, as indices into the trace.
 pub(super) struct Selection {
     /// The messages that explain the failure.
     pub(super) shown: BTreeSet<usize>,
@@ -43,14 +43,14 @@ pub(super) struct Selection {
 
 impl Selection {
     pub(super) fn new(diagram: &Diagram<'_>) -> Selection {
-        let traffic = &diagram.traffic;
+        let trace = &diagram.trace;
         let why = diagram.why();
-        let messages = &traffic.messages;
+        let messages = &trace.messages;
         let news = News::new(diagram);
         let operations = diagram.drawn_operations().into_iter();
         let operations: Vec<usize> = operations.map(|(begun, _)| begun.index).collect();
-        let mut requests = traffic.for_operations(&operations);
-        let retries = retries(traffic, &requests);
+        let mut requests = trace.for_operations(&operations);
+        let retries = retries(trace, &requests);
         requests.retain(|index| !retries.contains(index));
         let named = named(diagram);
         let subjects = [&named[..], &requests].concat();
@@ -58,8 +58,8 @@ impl Selection {
         let trail = TrailMessages::new(diagram);
         shown.extend(&trail.decisive);
 
-        let marked = traffic.indices(why.map(Reason::messages).unwrap_or_default());
-        let mut related = traffic.with_consequences(&requests);
+        let marked = trace.indices(why.map(Reason::messages).unwrap_or_default());
+        let mut related = trace.with_consequences(&requests);
         related.extend(&marked);
         let is_small = diagram.is_small();
         // The work for other keys and for equal final reads is noise, unless a slice leads to it.
@@ -77,15 +77,15 @@ impl Selection {
             .filter(|op| diagram.shares_key(op) == Some(false))
             .chain(agreeing);
         let others: HashSet<usize> = others.map(|op| op.index).collect();
-        let others = traffic.select(|message| {
+        let others = trace.select(|message| {
             message
                 .operation
                 .is_some_and(|index| others.contains(&index))
         });
-        let mut unrelated = traffic.with_consequences(&others);
+        let mut unrelated = trace.with_consequences(&others);
         unrelated.retain(|index| !related.contains(index));
-        let is_timed_out = |message: &Message<'_>| message.timeout.is_some();
-        let mut affected = traffic.select(|message| {
+        let is_timed_out = |message: &Message| message.timeout.is_some();
+        let mut affected = trace.select(|message| {
             (message.is_affected() || is_timed_out(message)) && !message.sets_up()
         });
         affected.retain(|index| news.is_first[*index] && !unrelated.contains(index));
@@ -97,10 +97,10 @@ impl Selection {
         let recovery = recovery(diagram, &subjects, end);
         // The recovery says more about a named loss than other losses do.
         let max_stray = MAX_AFFECTED.saturating_sub(recovery.len());
-        let with_effects = traffic.with_consequences(&[&subjects[..], &affected].concat());
+        let with_effects = trace.with_consequences(&[&subjects[..], &affected].concat());
         let first = |indices: Vec<usize>| indices.into_iter().filter(|index| news.is_first[*index]);
-        let slices = Slice::all(traffic, &ranked_operations(diagram));
-        let outline = outline(traffic, &slices);
+        let slices = Slice::all(trace, &ranked_operations(diagram));
+        let outline = outline(trace, &slices);
         // One row is enough for the messages of a multicast that were dropped, or whose replies show their arrival.
         let answered: HashSet<usize> = messages
             .iter()
@@ -120,11 +120,11 @@ impl Selection {
             .iter()
             .flat_map(|slice| [&slice.decisive, &slice.others]);
         let links = (trail.others.iter().chain(&outline).copied())
-            .chain(traffic.causes(&named))
+            .chain(trace.causes(&named))
             .chain(affected.iter().copied().take(MAX_LINKS / 3))
             .chain(stray.into_iter().take(if is_small { max_stray } else { 0 }))
             .chain(first(rest.flatten().copied().collect()))
-            .chain(traffic.causes(&affected))
+            .chain(trace.causes(&affected))
             .chain(first(with_effects.into_iter().collect()));
         let links = links.filter(&mut is_needed);
         let mut spare = add(&mut shown, links, if is_small { MAX_LINKS } else { SHARE });
@@ -156,10 +156,7 @@ impl Selection {
         }
         // A reason without subjects gets a diagram, too, even if the list of faults fills the screen.
         if shown.is_empty() {
-            let last = traffic
-                .select(|message| !message.sets_up())
-                .into_iter()
-                .rev();
+            let last = trace.select(|message| !message.sets_up()).into_iter().rev();
             add(&mut shown, telling.iter().copied().chain(last), LAST_HEARD);
         }
         spare.sort_by_key(|index| {
@@ -172,8 +169,8 @@ impl Selection {
         let also = diagram.report.reasons().skip(1).take(1);
         let also = also.flat_map(|reason| {
             [
-                traffic.for_operations(reason.operations()),
-                traffic.indices(&reason.named_messages()),
+                trace.for_operations(reason.operations()),
+                trace.indices(&reason.named_messages()),
             ]
         });
         further.splice(0..0, also.flatten());
@@ -187,15 +184,15 @@ impl Selection {
 
 /// Returns the messages that the first reason names, and those whose fate the schedule changes.
 fn named(diagram: &Diagram<'_>) -> Vec<usize> {
-    let traffic = &diagram.traffic;
-    let mut named = traffic.indices(
+    let trace = &diagram.trace;
+    let mut named = trace.indices(
         &diagram
             .why()
             .map(Reason::named_messages)
             .unwrap_or_default(),
     );
     named.extend(
-        traffic
+        trace
             .changed(&diagram.report.run)
             .iter()
             .map(|change| change.2),
@@ -206,19 +203,19 @@ fn named(diagram: &Diagram<'_>) -> Vec<usize> {
 /// Returns the named messages, those of the turns in the trails' main rows, and the last requests of the cited
 /// operations that timed out. A row with a reply says all about its request.
 pub(super) fn for_trails(diagram: &Diagram<'_>) -> BTreeSet<usize> {
-    let traffic = &diagram.traffic;
+    let trace = &diagram.trace;
     let trails = diagram.report.results.why.trails.iter();
     let turns = trails.flat_map(Trail::main_rows).filter_map(|row| {
-        let index = traffic.index(row.message()?)?;
+        let index = trace.index(row.message()?)?;
         let is_reply = matches!(row.event, Event::Replied { .. });
-        (!is_reply || !traffic.messages[index].involves_client()).then_some(index)
+        (!is_reply || !trace.messages[index].involves_client()).then_some(index)
     });
     let cited = diagram.why().map(Reason::operations).unwrap_or_default();
-    let of_cited = traffic.with_consequences(&traffic.for_operations(cited));
+    let of_cited = trace.with_consequences(&trace.for_operations(cited));
     let timed_out = of_cited
         .into_iter()
         .rev()
-        .filter(|index| traffic.messages[*index].timeout.is_some());
+        .filter(|index| trace.messages[*index].timeout.is_some());
     turns
         .chain(named(diagram))
         .chain(timed_out.take(MAX_AFFECTED))
@@ -234,7 +231,7 @@ struct TrailMessages {
 
 impl TrailMessages {
     fn new(diagram: &Diagram<'_>) -> TrailMessages {
-        let traffic = &diagram.traffic;
+        let trace = &diagram.trace;
         let of_rows = |is_wanted: fn(&Event) -> bool| {
             let rows = diagram
                 .report
@@ -242,14 +239,14 @@ impl TrailMessages {
                 .why
                 .trail_rows()
                 .filter(|row| is_wanted(&row.event));
-            Vec::from_iter(rows.filter_map(|row| traffic.index(row.message()?)))
+            Vec::from_iter(rows.filter_map(|row| trace.index(row.message()?)))
         };
         let mut decisive = of_rows(Event::is_loss);
-        let before_loss = traffic.causes(&decisive[..decisive.len().min(1)]);
+        let before_loss = trace.causes(&decisive[..decisive.len().min(1)]);
         decisive.extend(
             before_loss
                 .into_iter()
-                .filter(|index| !traffic.messages[*index].sets_up())
+                .filter(|index| !trace.messages[*index].sets_up())
                 .take(BEFORE_LOSS),
         );
         decisive.extend(of_rows(|event| {
@@ -263,10 +260,10 @@ impl TrailMessages {
 }
 
 /// Returns those of these client messages that only repeat others of their operation.
-fn retries(traffic: &Traffic<'_>, indices: &[usize]) -> HashSet<usize> {
+fn retries(trace: &Trace, indices: &[usize]) -> HashSet<usize> {
     let mut alike: HashMap<_, Vec<usize>> = HashMap::new();
     for index in indices {
-        let message = &traffic.messages[*index];
+        let message = &trace.messages[*index];
         let link = (&message.sent.src, &message.sent.dest);
         let tries = alike.entry((message.operation, link, &message.kind));
         tries.or_default().push(*index);
@@ -308,7 +305,7 @@ fn ranked_operations(diagram: &Diagram<'_>) -> Vec<usize> {
 
 /// Returns the decisive messages, the most telling first: those of the first slice, the requests of the others, and
 /// their replies. One message stands for a multicast, and bare acknowledgements come last.
-fn outline(traffic: &Traffic<'_>, slices: &[Slice]) -> Vec<usize> {
+fn outline(trace: &Trace, slices: &[Slice]) -> Vec<usize> {
     let mut ranked = Vec::new();
     let mut seen = HashSet::new();
     for (number, slice) in slices.iter().enumerate() {
@@ -316,10 +313,10 @@ fn outline(traffic: &Traffic<'_>, slices: &[Slice]) -> Vec<usize> {
         let dropped = slice
             .others
             .iter()
-            .filter(|index| traffic.messages[**index].is_dropped() && !slice.decisive.is_empty());
+            .filter(|index| trace.messages[**index].is_dropped() && !slice.decisive.is_empty());
         let mut counts = [0; 4];
         for index in slice.decisive.iter().chain(dropped.take(MAX_AFFECTED)) {
-            let message = &traffic.messages[*index];
+            let message = &trace.messages[*index];
             let rank = match message.request {
                 Some(_) if words::content(message) == message.kind && !message.is_affected() => 3,
                 _ if number == 0 => 0,
@@ -337,7 +334,7 @@ fn outline(traffic: &Traffic<'_>, slices: &[Slice]) -> Vec<usize> {
 }
 
 /// Returns a value that is equal for the messages that a node sends to several receivers at once.
-pub(super) fn multicast<'m>(message: &'m Message<'_>) -> (&'m str, i64, Option<usize>, String) {
+pub(super) fn multicast(message: &Message) -> (&str, i64, Option<usize>, String) {
     (
         &message.sent.src,
         message.sent.time,
@@ -349,20 +346,20 @@ pub(super) fn multicast<'m>(message: &'m Message<'_>) -> (&'m str, i64, Option<u
 /// Returns the last different messages that each node of the reason got, each with its request. If the reason
 /// cites no operation, it is about the states that these messages left.
 fn last_heard(diagram: &Diagram<'_>) -> Vec<usize> {
-    let traffic = &diagram.traffic;
+    let trace = &diagram.trace;
     let why = diagram
         .why()
         .filter(|reason| reason.operations().is_empty());
     let mut ranked: Vec<(usize, usize)> = Vec::new();
     for node in why.map(Reason::nodes).unwrap_or_default() {
-        let mut heard = traffic.select(|message| {
+        let mut heard = trace.select(|message| {
             *message.sent.dest == **node && has_arrived(message) && !message.involves_client()
         });
-        heard.sort_by_key(|index| Reverse(traffic.messages[*index].last_time()));
+        heard.sort_by_key(|index| Reverse(trace.messages[*index].last_time()));
         let mut seen = HashSet::new();
         let different = heard.into_iter().filter(|index| {
-            let message = &traffic.messages[*index];
-            seen.insert((&message.sent.src, words::likeness(traffic, message)))
+            let message = &trace.messages[*index];
+            seen.insert((&message.sent.src, words::likeness(trace, message)))
         });
         ranked.extend(different.take(LAST_HEARD).enumerate());
     }
@@ -370,14 +367,14 @@ fn last_heard(diagram: &Diagram<'_>) -> Vec<usize> {
     let indices = ranked.into_iter().map(|(_, index)| index);
     let requests = indices
         .clone()
-        .filter_map(|index| traffic.messages[index].request);
+        .filter_map(|index| trace.messages[index].request);
     indices.chain(requests).collect()
 }
 
 /// Returns the first message that arrived in each direction of a link, after the fault that dropped the last
 /// subject on it had ended. These messages could have repaired the loss until the time `end`.
 fn recovery(diagram: &Diagram<'_>, subjects: &[usize], end: Option<i64>) -> Vec<usize> {
-    let messages = &diagram.traffic.messages;
+    let messages = &diagram.trace.messages;
     let lost = subjects.iter().map(|index| &messages[*index]);
     let lost = lost.filter(|message| message.is_dropped() && !message.involves_client());
     let Some(lost) = lost.max_by_key(|message| message.last_time()) else {
@@ -402,7 +399,7 @@ fn recovery(diagram: &Diagram<'_>, subjects: &[usize], end: Option<i64>) -> Vec<
         .collect()
 }
 
-fn has_arrived(message: &Message<'_>) -> bool {
+fn has_arrived(message: &Message) -> bool {
     !message.ends.is_empty() && !message.is_dropped()
 }
 
@@ -420,7 +417,7 @@ fn add(
 
 /// Sorts messages by their distance in time from those that are shown, or from the end of a fault.
 fn sort_by_distance(diagram: &Diagram<'_>, shown: &BTreeSet<usize>, indices: &mut [usize]) {
-    let messages = &diagram.traffic.messages;
+    let messages = &diagram.trace.messages;
     let of_messages = shown.iter().map(|index| messages[*index].last_time());
     let mut times: Vec<i64> = of_messages.collect();
     if diagram.is_small() {
@@ -443,7 +440,7 @@ struct News {
 
 impl News {
     fn new(diagram: &Diagram<'_>) -> News {
-        let Traffic { messages, .. } = &diagram.traffic;
+        let messages = &diagram.trace.messages;
         let end = messages
             .last()
             .map_or(0, |message| message.sent.time)
@@ -457,13 +454,13 @@ impl News {
         let mut is_first = Vec::new();
         let mut versions = Vec::new();
         for message in messages {
-            let sent = &*message.sent;
+            let sent = &message.sent;
             *eighths.entry(&message.kind).or_default() |= 1 << (sent.time.max(0) / (end / 8 + 1));
             let stream = (&*sent.src, &*sent.dest, &*message.kind);
             let (count, contents) = streams.entry(stream).or_default();
             let next = contents.len();
             let version = *contents
-                .entry(words::likeness(&diagram.traffic, message))
+                .entry(words::likeness(&diagram.trace, message))
                 .or_insert(next);
             *count += 1;
             let ends = diagram
@@ -492,7 +489,7 @@ impl News {
 }
 
 /// Returns a value that is equal for messages with the same fate.
-pub(super) fn fate(message: &Message<'_>) -> (bool, usize, bool, bool) {
+pub(super) fn fate(message: &Message) -> (bool, usize, bool, bool) {
     (
         message.is_dropped(),
         message.ends.len(),

@@ -9,14 +9,12 @@ use glomer_runtime::driver::is_service;
 use glomer_runtime::sim::Dropped;
 
 pub(super) use crate::explanation::index::content::{content, ids};
-use crate::explanation::index::traffic::{Message, Traffic};
+use crate::trace::{Message, Trace};
 
 /// Returns a string that is equal for messages with the same content, which reply to the same
 /// content.
-pub(super) fn likeness(traffic: &Traffic<'_>, message: &Message<'_>) -> String {
-    let request = message
-        .request
-        .map(|index| content(&traffic.messages[index]));
+pub(super) fn likeness(trace: &Trace, message: &Message) -> String {
+    let request = message.request.map(|index| content(&trace.messages[index]));
     content(message) + &request.unwrap_or_default()
 }
 

@@ -165,9 +165,8 @@ fn load_folder(folder: Folder<'_>, workload: Option<&str>) -> io::Result<StoredR
     inquiry.notes = notes;
     inquiry.original_passes_maelstrom = seen.original_passes_maelstrom;
     inquiry.experiments = summary.experiments();
-    let Trial { run, plan, .. } = &inquiry.trial;
     inquiry.remedy =
-        (summary.remedy.as_ref()).and_then(|text| SavingChange::named(run, plan, text));
+        (summary.remedy.as_ref()).and_then(|text| SavingChange::named(&inquiry.trial, text));
     let mut report = Report::new(inquiry);
     if summary.challenge.is_some() && summary.verdict == Some(report.validity().to_string()) {
         report.results.caveat = summary.caveat().map(str::to_owned);

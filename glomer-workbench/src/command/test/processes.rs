@@ -205,6 +205,7 @@ impl Job<'_> {
                 };
                 let states = StateUse {
                     recorded: has_states,
+                    steps: purpose.steps(),
                     always: case.always.as_ref().map(Path::new),
                     eventually: case.eventually.as_ref().map(Path::new),
                 };

@@ -26,7 +26,6 @@ use glomer_engine::faults::Needs;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::{Run, Timing};
 use glomer_engine::internal::drivers::states::StateRecorder;
-use glomer_engine::internal::drivers::timers::Timers;
 use glomer_engine::internal::drivers::virtual_time::{VirtualNodes, drive};
 use glomer_engine::internal::engine::{Engine, Warn};
 use glomer_runtime::internal::DiskModel;
@@ -138,9 +137,7 @@ fn run_as(
         checker: always.transpose()?,
         eventually: eventually.transpose()?,
         states: states.recorded.then(|| StateRecorder::new(names)),
-        new_state: None,
-        followed: None,
-        timers: Timers::default(),
+        report: None,
         violation: None,
         failed_crash: None,
         failure: None,
@@ -149,6 +146,7 @@ fn run_as(
     // Nodes that speak the clock protocol know that all nodes are running.
     engine.warn_of_unread_output(Warn::Late);
     engine.wait_after_recovery();
+    engine.record_steps(states.steps);
     let turns = drive(&mut engine, turn_latency, &mut nodes);
     let unfinished = nodes.unfinished();
     nodes.end(&mut engine);
@@ -198,7 +196,6 @@ fn run_as(
         ));
     }
     nodes.notes.finish(&nodes.chooser, &mut run);
-    nodes.timers.finish(&mut run);
     nodes.crashes.finish(&mut run);
     if has_slow_disks {
         let used: Vec<DiskUse> = nodes

@@ -2,9 +2,8 @@
 
 use std::time::Duration;
 
-use glomer_engine::internal::engine::journal::Journal;
-use glomer_engine::internal::engine::wire;
-use glomer_runtime::internal::{DiskModel, DiskReport, FiredTimer, FollowedTurn};
+use glomer_engine::internal::engine::{Wanted, wire};
+use glomer_runtime::internal::{DiskModel, DiskReport, Recorded, StepReport};
 use glomer_runtime::sim::{Chooser, Clock};
 use memchr::memmem::Finder;
 use serde::Deserialize;
@@ -141,7 +140,7 @@ impl NodeSlot {
 
     /// Writes the message that starts a turn, and the messages of the turn, as far as the pipe
     /// accepts them. The node follows the `markers` during this turn.
-    pub(super) fn begin_turn(&mut self, now: Duration, greeting: Greeting<'_>, markers: &[u64]) {
+    pub(super) fn begin_turn(&mut self, now: Duration, greeting: Greeting<'_>, wanted: Wanted<'_>) {
         let was_halted = std::mem::replace(&mut self.halt, Halt::None) == Halt::Released;
         if was_halted
             && self.is_in_turn
@@ -200,8 +199,11 @@ impl NodeSlot {
         if self.wakes_first_at.take() == Some(run_time) {
             body += r#","wakes_first":true"#;
         }
-        if !markers.is_empty() {
-            body += &format!(r#","follow":{}"#, serde_json::json!(markers));
+        if wanted.steps != Recorded::Nothing {
+            body += &format!(r#","record":{}"#, serde_json::json!(wanted.steps));
+        }
+        if !wanted.markers.is_empty() {
+            body += &format!(r#","follow":{}"#, serde_json::json!(wanted.markers));
         }
         body.push('}');
         let mut lines = Vec::new();
@@ -260,8 +262,8 @@ struct ClockReply {
     /// Likewise, the `msg_id` of each request that timed out.
     #[serde(default)]
     timeouts: Vec<u64>,
-    /// What the node saw of the markers of this turn.
-    followed: Option<FollowedTurn>,
+    /// The steps of a Glomer node.
+    record: Option<Box<StepReport>>,
     disk: Option<Box<DiskReport>>,
     #[serde(flatten)]
     notes: SearchNotes,
@@ -272,8 +274,9 @@ pub(super) struct TurnReport {
     /// The time of its next turn.
     pub(super) next: Option<Duration>,
     pub(super) state: Option<String>,
-    pub(super) timers: Vec<FiredTimer>,
-    pub(super) followed: Option<FollowedTurn>,
+    pub(super) timers: Vec<String>,
+    pub(super) timeouts: Vec<u64>,
+    pub(super) record: Option<Box<StepReport>>,
     pub(super) disk: Option<Box<DiskReport>>,
 }
 
@@ -315,13 +318,12 @@ pub(super) fn read(line: &[u8], turn: u64, for_clock: &Finder<'_>) -> TurnLine {
         match serde_json::from_str::<ClockReply>(message.body) {
             Ok(done) if done.kind == "clock_ok" && done.in_reply_to == turn => {
                 let next = done.next.map(Duration::from_nanos);
-                let timeouts = done.timeouts.into_iter().map(FiredTimer::Timeout);
-                let timers = timeouts.chain(done.timers.into_iter().map(FiredTimer::Other));
                 let report = TurnReport {
                     next,
                     state: done.state,
-                    timers: timers.take(Journal::MOST_TIMERS).collect(),
-                    followed: done.followed,
+                    timers: done.timers,
+                    timeouts: done.timeouts,
+                    record: done.record,
                     disk: done.disk,
                 };
                 TurnLine::Done(report, done.notes)

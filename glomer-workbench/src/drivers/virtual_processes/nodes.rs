@@ -10,14 +10,13 @@ use glomer_engine::faults::schedule::Modes;
 use glomer_engine::internal::drivers::run::Incident;
 use glomer_engine::internal::drivers::slowness::Observation;
 use glomer_engine::internal::drivers::states::StateRecorder;
-use glomer_engine::internal::drivers::timers::Timers;
 use glomer_engine::internal::drivers::virtual_time::{Outlet, VirtualNodes};
 use glomer_engine::internal::engine::problem::{FirstTurnFailure, NonReply, Problem, ProblemKind};
 use glomer_engine::internal::engine::sightings::Lookout;
 use glomer_engine::internal::engine::{CrashDetails, Engine, wire};
 use glomer_engine::internal::text::excerpt;
+use glomer_runtime::internal::DiskReport;
 use glomer_runtime::internal::incarnation_at;
-use glomer_runtime::internal::{DiskReport, FollowedTurn};
 use glomer_runtime::sim::{Chooser, Health, Latency, node_seed};
 use memchr::memmem::Finder;
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
@@ -27,7 +26,7 @@ use super::RunControl;
 use super::crashes::Crashes;
 use super::detect::{ClockSupport, is_clock_reply};
 use super::eventually::Eventually;
-use super::node::{Greeting, Halt, NodeSlot, TurnLine, VirtualProcess, read};
+use super::node::{Greeting, Halt, NodeSlot, TurnLine, TurnReport, VirtualProcess, read};
 use super::search_notes::{SearchNotes, too_many_notes};
 use super::state_checks::{StateChecker, start_of};
 use super::state_lines::StateLines;
@@ -84,11 +83,8 @@ pub(super) struct ProcessNodes<'a> {
     pub(super) lines: Option<StateLines>,
     pub(super) checker: Option<StateChecker>,
     pub(super) eventually: Option<Eventually>,
-    /// The state that a node showed in its last turn.
-    pub(super) new_state: Option<String>,
-    /// What that node saw of the markers.
-    pub(super) followed: Option<FollowedTurn>,
-    pub(super) timers: Timers,
+    /// What a node said at the end of its last turn.
+    pub(super) report: Option<TurnReport>,
     /// The turn whose state the checker rejected, with its time since the start of the run.
     pub(super) violation: Option<(Duration, Incident)>,
     /// The problem of a node that did not end the turn before its kill.
@@ -140,10 +136,11 @@ impl VirtualNodes for ProcessNodes<'_> {
 
     fn kill(&mut self, node: usize) {
         if self.slots[node].begin_crash()
-            && let Err(problem) = self.end_protocol_turn(Duration::ZERO, node, &mut |_, _| {})
+            && let Err(problem) = self.end_protocol_turn(node, &mut |_, _| {})
         {
             self.failed_crash.get_or_insert(problem);
         }
+        self.report = None;
         let slot = &mut self.slots[node];
         slot.sync_end = None;
         slot.process = None;
@@ -208,7 +205,7 @@ impl VirtualNodes for ProcessNodes<'_> {
         Vec::new()
     }
 
-    fn deliver(&mut self, node: usize, _: u64, mut line: Vec<u8>) {
+    fn deliver(&mut self, node: usize, mut line: Vec<u8>) {
         let slot = &mut self.slots[node];
         if slot.process.is_some() {
             slot.inbox.append(&mut line);
@@ -244,22 +241,27 @@ impl VirtualNodes for ProcessNodes<'_> {
                 syncs: self.crashes.drops_unsynced,
                 chooser: &self.chooser,
             };
-            let markers = outlet
-                .lookout()
-                .map(|mut lookout| lookout.begin_turn(*node));
-            slot.begin_turn(now, greeting, markers.unwrap_or_default());
+            slot.begin_turn(now, greeting, outlet.begin_turn(*node));
         }
         // All these nodes have begun their turns, so the record needs their output even after a
         // failed check.
         let mut checked = Ok(());
         for node in &due {
-            let ended = self.end_turn(now, *node, outlet);
+            let ended = self.end_turn(*node, outlet);
             self.update_due(*node);
             let logged = self.logs.mark(*node, now);
             if let Err(problem) = ended {
                 return checked.and(Err(problem));
             }
-            checked = checked.and_then(|()| self.see_state(now, *node, logged, outlet.lookout()));
+            let state = self.report.take().and_then(|report| {
+                outlet.add_timers(*node, &report.timeouts, &report.timers);
+                if let Some(record) = report.record {
+                    outlet.add_steps(*node, *record);
+                }
+                report.state
+            });
+            checked =
+                checked.and_then(|()| self.see_state(now, *node, state, logged, outlet.lookout()));
             if logged.is_some() {
                 self.logs.limit(*node).map_err(|error| self.fail(error))?;
             }
@@ -377,16 +379,14 @@ impl ProcessNodes<'_> {
         &mut self,
         now: Duration,
         node: usize,
+        state: Option<String>,
         logged: Option<u64>,
         mut lookout: Option<Lookout<'_>>,
     ) -> Result<(), Box<Problem>> {
-        if let Some((lookout, turn)) = lookout.as_mut().zip(self.followed.take()) {
-            lookout.add_turn(node, turn);
-        }
         let Some(lines) = &mut self.lines else {
             return Ok(());
         };
-        if let Some(state) = self.new_state.take() {
+        if let Some(state) = state {
             lines.refuse_bare();
             if let Some(lookout) = &mut lookout {
                 lookout.add_state(node, &state);
@@ -459,17 +459,12 @@ impl ProcessNodes<'_> {
     }
 
     /// Waits until the turn of a node is over, and hands over the lines that it sends.
-    fn end_turn(
-        &mut self,
-        now: Duration,
-        node: usize,
-        outlet: &mut Outlet<'_>,
-    ) -> Result<(), Box<Problem>> {
+    fn end_turn(&mut self, node: usize, outlet: &mut Outlet<'_>) -> Result<(), Box<Problem>> {
         match &self.slots[node].process {
             Some(VirtualProcess::ClockProtocol(_)) => {
-                self.end_protocol_turn(now, node, &mut |node, line| outlet.send(node, line))
+                self.end_protocol_turn(node, &mut |node, line| outlet.send(node, line))
             }
-            Some(_) => self.end_traced_turn(now, node, outlet),
+            Some(_) => self.end_traced_turn(node, outlet),
             None => Ok(()),
         }
     }
@@ -477,7 +472,6 @@ impl ProcessNodes<'_> {
     /// Ends the turn of a node that speaks the clock protocol.
     fn end_protocol_turn(
         &mut self,
-        now: Duration,
         node: usize,
         sent: &mut dyn FnMut(usize, &[u8]),
     ) -> Result<(), Box<Problem>> {
@@ -525,13 +519,13 @@ impl ProcessNodes<'_> {
                 return failed(ProblemKind::NoVirtualTime { instead });
             }
             if let Some(done) = done {
-                let report = done.map_err(|kind| Problem::of(&slot.name, kind))?;
-                self.timers.add(now, &slot.name, report.timers);
-                self.new_state = report.state;
-                self.followed = report.followed;
+                let report = self
+                    .report
+                    .insert(done.map_err(|kind| Problem::of(&slot.name, kind))?);
                 slot.is_in_turn = false;
                 slot.next = report.next;
-                return self.follow_disk(node, report.disk);
+                let disk = report.disk.take();
+                return self.follow_disk(node, disk);
             }
             match state {
                 ReadState::TooLong => {
@@ -591,7 +585,6 @@ impl ProcessNodes<'_> {
     /// when it needs its next turn, whatever its other threads wait for.
     fn end_traced_turn(
         &mut self,
-        now: Duration,
         node: usize,
         outlet: &mut Outlet<'_>,
     ) -> Result<(), Box<Problem>> {
@@ -634,10 +627,8 @@ impl ProcessNodes<'_> {
         let has_reply = done.is_some();
         if let Some(done) = done {
             let report = done.map_err(|kind| Problem::of(name, kind))?;
-            self.timers.add(now, name, report.timers);
-            self.new_state = report.state;
-            self.followed = report.followed;
             slot.next = report.next;
+            self.report = Some(report);
             slot.is_in_turn = false;
         }
         match end {

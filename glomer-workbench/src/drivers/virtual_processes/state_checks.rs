@@ -9,6 +9,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use glomer_engine::internal::drivers::run::CrashedCheck;
+use glomer_runtime::internal::Recorded;
 use nix::poll::{PollFd, PollFlags, poll};
 use serde::Serialize;
 use serde_json::value::RawValue;
@@ -31,6 +32,8 @@ const RULE: &str = "reply to each line with a line, which is empty if nothing is
 pub struct StateUse<'a> {
     /// Whether the page of the run shows them.
     pub recorded: bool,
+    /// The steps that Glomer nodes report.
+    pub steps: Recorded,
     /// The program that checks each of them.
     pub always: Option<&'a Path>,
     /// The program that checks those of all nodes after the recovery time.

@@ -150,11 +150,15 @@ impl<'a> Head<'a> {
     fn add_node_events(&mut self, events: &[(usize, NodeEvent<'a>)], failed: Option<&FailedTurn>) {
         let name_indices: HashMap<&str, usize> = self.names.iter().copied().zip(0..).collect();
         let mut described: HashMap<&str, usize> = HashMap::new();
+        let mut failed_timer = None;
         for &(step, event) in events {
             let node = name_indices[event.node()];
             let time = event.time();
             match event {
-                NodeEvent::Timer(timer) => {
+                NodeEvent::Timer(index, timer) => {
+                    if failed.is_some_and(|turn| turn.timer == Some(index)) {
+                        failed_timer = Some(step);
+                    }
                     let description = described.entry(&timer.what).or_insert_with(|| {
                         self.descriptions.push(&timer.what);
                         self.descriptions.len() - 1
@@ -166,13 +170,6 @@ impl<'a> Head<'a> {
                         .push((step, node, time, event.crash.to_string()))
                 }
                 NodeEvent::Failure(incident) => {
-                    let handled = incident.step.as_deref();
-                    let timer = self.timers.iter().rfind(|&&(_, owner, at, description)| {
-                        (owner, at) == (node, time)
-                            && handled.is_none_or(|input| {
-                                input.starts_with(self.descriptions[description])
-                            })
-                    });
                     let state = incident
                         .states
                         .iter()
@@ -186,8 +183,8 @@ impl<'a> Head<'a> {
                         } else {
                             "reports an error"
                         },
-                        handled,
-                        timer: timer.map(|(step, ..)| *step),
+                        handled: incident.step.as_deref(),
+                        timer: failed_timer,
                         state: state.map(|(_, state)| state.as_str()),
                     });
                 }
@@ -215,8 +212,9 @@ pub(super) fn diagram(
     let named =
         lines.flat_map(|(_, subjects)| subjects.iter().filter_map(|subject| subject.message()));
     let cited = reasons.iter().flat_map(Reason::messages).chain(sliced);
-    let marked: Vec<u64> = named.chain(cited.copied()).collect();
-    let of_nodes = node_events::from_journal(journal, failed.map(|turn| &turn.incident));
+    let handled = failed.and_then(|turn| turn.message);
+    let marked: Vec<u64> = named.chain(cited.copied()).chain(handled).collect();
+    let of_nodes = node_events::from_journal(journal, failed);
     let survey = Survey::new(journal, &of_nodes, faults, &marked);
     let wanted = survey.fitting(&marked, max_bytes);
     let mut first = Default::default();

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use glomer_runtime::internal::FiredTimer;
+use glomer_test::record::TimerEvent;
 use glomer_workbench::internal::report::compare::{ComparedRun, page};
 use serde_json::json;
 use tempfile::TempDir;
@@ -35,11 +35,8 @@ fn comparison_with_timers(timers: &[i64]) -> Report {
             }
             if !is_lost {
                 for ms in timers {
-                    net.0.add_timer(
-                        ms * 1_000_000,
-                        "n0".to_owned(),
-                        &FiredTimer::Other("the end of a sleep".to_owned()),
-                    );
+                    net.0
+                        .add_timer(TimerEvent::new(ms * 1_000_000, "n0", "the end of a sleep"));
                 }
             }
             parts.journal = net.0;

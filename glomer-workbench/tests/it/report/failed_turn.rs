@@ -3,9 +3,9 @@
 use std::panic::{UnwindSafe, catch_unwind};
 use std::{fs, thread};
 
-use glomer_runtime::internal::FiredTimer;
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Cluster, Turn, ms, secs};
+use glomer_test::record::TimerEvent;
 use glomer_test::{Test, workloads};
 use glomer_test_support::{Sandbox, write_executable};
 use serde_json::{Value, json};
@@ -204,11 +204,9 @@ fn a_periodic_function_has_a_row_if_it_sends_and_timers_can_be_hidden() {
             (2000, "n0", periodic),
             (2500, "n1", "the end of a sleep"),
         ] {
-            parts.journal.add_timer(
-                ms * 1_000_000,
-                node.to_owned(),
-                &FiredTimer::Other(what.to_owned()),
-            );
+            let mut timer = TimerEvent::new(ms * 1_000_000, node, what);
+            timer.is_periodic = what == periodic;
+            parts.journal.add_timer(timer);
         }
     });
     let script = "await until(() => find('.lamport .timer'));

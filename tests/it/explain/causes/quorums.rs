@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use glomer_engine::internal::engine::journal::{EventKind, NetEvent};
+use glomer_runtime::internal::StepEnd;
 use glomer_runtime::sim::{Latency, Turn, ms};
 use glomer_runtime::{prelude::*, quorum};
 use glomer_test::faults::schedule::Schedule;
@@ -90,17 +91,23 @@ fn a_reply_follows_from_its_request_and_the_votes_that_counted() {
     ]);
     let [request, votes, reply] = ["read", "query_ok", "read_ok"].map(|kind| numbers(&tests, kind));
     let journal = &tests.refused().unwrap().run.journal;
-    let mut causes = journal.causes.sent[&reply[0]].messages.clone();
+    let step = |message| &journal.steps[journal.steps.sender_of(message).unwrap()];
+    let mut causes = step(reply[0]).causes.clone();
     causes.sort_unstable();
     assert_eq!(causes, [request[0], votes[0], votes[1]]);
+    let ignored = journal
+        .steps
+        .iter()
+        .filter(|step| step.end == StepEnd::Ignored);
+    let ignored = ignored.filter_map(|step| step.input.message());
     assert_eq!(
-        Vec::from_iter(journal.causes.ignored.range(request[0]..)),
-        [&votes[2]]
+        Vec::from_iter(ignored.filter(|id| *id > request[0])),
+        [votes[2]]
     );
-    let late = &journal.causes.sent[&votes[2]];
-    assert_eq!(late.messages, [numbers(&tests, "query")[2]]);
+    let late = step(votes[2]);
+    assert_eq!(late.causes, [numbers(&tests, "query")[2]]);
     assert_eq!(
-        journal.timers()[late.timer.unwrap()].what,
+        journal.timers()[late.timers[0]].what,
         "the end of a sleep or timeout"
     );
 }

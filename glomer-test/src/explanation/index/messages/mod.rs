@@ -119,7 +119,7 @@ impl<'a> Messages<'a> {
         }
         // The indices of messages among those with the same value.
         let mut indices: HashMap<u64, Vec<(usize, usize)>> = HashMap::new();
-        // The last message that each node received.
+        // The last message that each node received, for those that report no steps.
         let mut heard: HashMap<Arc<str>, u64> = HashMap::new();
         for event in self.journal.all() {
             match event.kind {
@@ -128,10 +128,12 @@ impl<'a> Messages<'a> {
                     if is_reply {
                         continue;
                     }
-                    let question = heard
-                        .get(&event.src)
-                        .and_then(|id| indices.get(id))
-                        .cloned();
+                    let steps = &self.journal.steps;
+                    let input = match steps.sender_of(event.id) {
+                        Some(step) => steps[step].causes.first(),
+                        None => heard.get(&event.src),
+                    };
+                    let question = input.and_then(|id| indices.get(id)).cloned();
                     let question = question.unwrap_or_default();
                     for (value, (what, messages)) in found.iter_mut().enumerate() {
                         let is_in_time = event.time <= until(what);

@@ -1,9 +1,10 @@
-//! The messages of a run, each with its fate, its causes and its operation.
+//! The trace of a run: its messages, each with its fate, its operation, and the causes that its step had.
 //!
-//! A `Test` records the causes. For a process, they are the deliveries and timeouts of the turn that sent the message,
-//! and the request that it replies to. In real time, turns are invisible, and their length is an estimate.
+//! Glomer nodes in virtual time report their steps, which the journal has. [`infer`] finds those of all others.
 
-use std::borrow::Cow;
+pub(crate) mod infer;
+pub(crate) mod topics;
+
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
@@ -13,12 +14,18 @@ use glomer_engine::faults::ChangedFate;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::{Run, Timing};
 use glomer_engine::internal::engine::foreign_kind;
-use glomer_engine::internal::engine::journal::{EventKind, NetEvent, involves_client};
+use glomer_engine::internal::engine::journal::{EventKind, Journal, NetEvent, involves_client};
+use glomer_engine::internal::engine::steps::Step;
 use glomer_runtime::driver::is_client;
+use glomer_runtime::internal::StepEnd;
 
-use super::MAX_EVENTS;
-use super::journal_body::JournalBody;
-use super::topics::Relevance;
+use self::infer::Inferred;
+use self::topics::Relevance;
+use crate::explanation::index::journal_body::JournalBody;
+use crate::judge::Trial;
+
+/// A run with more events is long. Its trace has only the messages that a view asks for.
+pub(crate) const MAX_EVENTS: usize = 50_000;
 
 /// The estimated time from the start of a turn until its messages have left, in ns.
 const SOON: i64 = 20_000_000;
@@ -52,8 +59,8 @@ pub(crate) struct End {
 
 /// A message, from its sender to its receiver.
 #[derive(Debug)]
-pub(crate) struct Message<'a> {
-    pub(crate) sent: Cow<'a, NetEvent>,
+pub(crate) struct Message {
+    pub(crate) sent: NetEvent,
     /// Number of events in the journal before its sending.
     pub(crate) order: usize,
     /// The type, or the kind of a foreign message.
@@ -78,47 +85,7 @@ pub(crate) struct Message<'a> {
     pub(crate) relevance: Relevance,
 }
 
-/// What a node handled in its last turn.
-#[derive(Default)]
-struct Turn {
-    time: i64,
-    /// The delivered messages, and the requests that timed out.
-    messages: Vec<usize>,
-    timers: Vec<usize>,
-    has_delivery: bool,
-    has_sent: bool,
-}
-
-impl Turn {
-    /// Returns the turn that handles an input at this time. A turn has all its input before it sends.
-    fn at(&mut self, time: i64) -> &mut Turn {
-        if self.time != time || self.has_sent {
-            *self = Turn {
-                time,
-                ..Turn::default()
-            };
-        }
-        self
-    }
-
-    /// Returns the messages and the timers that led to a message of this turn, which may reply to a request.
-    fn send(&mut self, all: &[Message<'_>], request: Option<usize>) -> (Vec<usize>, Vec<usize>) {
-        self.has_sent = true;
-        let mut causes = self.messages.clone();
-        if let Some(request) = request {
-            let is_immediate = causes.contains(&request);
-            causes.retain(|cause| !is_immediate && !all[*cause].involves_client());
-        }
-        let timers = if self.has_delivery {
-            Vec::new()
-        } else {
-            self.timers.clone()
-        };
-        (causes, timers)
-    }
-}
-
-impl Message<'_> {
+impl Message {
     pub(crate) fn involves_client(&self) -> bool {
         involves_client(&self.sent.src, &self.sent.dest)
     }
@@ -153,31 +120,60 @@ impl Message<'_> {
 
 /// The messages of a run, in the order in which they were sent. Methods refer to a message by its
 /// index in this order, which may differ from its id in the journal.
-#[derive(Debug)]
-pub(crate) struct Traffic<'a> {
-    pub(crate) messages: Vec<Message<'a>>,
+#[derive(Debug, Default)]
+pub(crate) struct Trace {
+    pub(crate) messages: Vec<Message>,
     indices: HashMap<u64, usize>,
+    /// For the index of each timeout among the timers: that of its request.
+    timed_out: HashMap<usize, usize>,
+    pub(crate) inferred: Inferred,
     /// Otherwise, a message counts as caused by whatever its sender got shortly before.
     pub(crate) has_exact_causes: bool,
 }
 
-impl<'a> Traffic<'a> {
+impl Trial {
+    /// Returns the whole trace. That of a short run is built once.
+    pub(crate) fn trace(&self) -> Arc<Trace> {
+        let build = || Arc::new(Trace::new(&self.run, &self.plan, |_| true).about(self.topics()));
+        if self.run.journal.count() > MAX_EVENTS {
+            return build();
+        }
+        self.trace.get_or_init(build).clone()
+    }
+
+    /// Returns the whole trace of a short run, and that [around](Trace::around) some operations of a long one.
+    pub(crate) fn trace_around(
+        &self,
+        operations: &[usize],
+        also: impl Fn(&NetEvent) -> bool,
+    ) -> Arc<Trace> {
+        if self.run.journal.count() <= MAX_EVENTS {
+            return self.trace();
+        }
+        Arc::new(Trace::around(&self.run, &self.plan, operations, also).about(self.topics()))
+    }
+}
+
+impl Trace {
     /// Reads the messages of a run whose sending `keep` selects.
-    pub(crate) fn new(run: &'a Run, plan: &Plan, keep: impl FnMut(&NetEvent) -> bool) -> Self {
+    pub(crate) fn new(run: &Run, plan: &Plan, keep: impl FnMut(&NetEvent) -> bool) -> Self {
         // Messages that wait for a simulated disk leave after their turn. A `Cluster` has no schedule, and does
         // not store the latency of its disks.
         let may_wait = run.impact.syncs > 0 && !plan.disk_latency.mean().is_zero()
             || run.schedule.nodes.is_empty();
         let is_exact = matches!(run.timing, Timing::Virtual { .. }) && !may_wait;
-        let mut traffic = Traffic::read(run, if is_exact { 0 } else { SOON }, keep);
-        traffic.find_late_messages(run, plan);
-        traffic
+        let mut trace = Trace::read(&run.journal, keep);
+        trace.has_exact_causes =
+            is_exact || run.journal.steps.iter().any(|step| !step.sent.is_empty());
+        trace.add_steps(&run.journal, if is_exact { 0 } else { SOON });
+        trace.find_late_messages(run, plan);
+        trace
     }
 
     /// Reads the messages of a run. Of a long one, reads only those during these operations, and those that
     /// `also` selects.
     pub(crate) fn around(
-        run: &'a Run,
+        run: &Run,
         plan: &Plan,
         operations: &[usize],
         also: impl Fn(&NetEvent) -> bool,
@@ -187,7 +183,7 @@ impl<'a> Traffic<'a> {
             .filter(|(begun, _)| operations.contains(&begun.index))
             .map(|(begun, ended)| (begun.time..=ended.map_or(i64::MAX, |op| op.time), 0))
             .collect();
-        Traffic::new(run, plan, |event| {
+        Trace::new(run, plan, |event| {
             run.journal.count() <= MAX_EVENTS
                 || also(event)
                 || spans
@@ -218,7 +214,7 @@ impl<'a> Traffic<'a> {
             involves_client(&event.src, &event.dest)
                 && spans.iter().any(|span| span.contains(&event.time))
         };
-        for message in Traffic::read(run, 0, keep).messages {
+        for message in Trace::read(&run.journal, keep).messages {
             if let Some(index) = message.operation.filter(|index| indices.contains(index)) {
                 numbers.entry(index).or_default().push(message.sent.id);
             }
@@ -226,87 +222,57 @@ impl<'a> Traffic<'a> {
         numbers
     }
 
-    /// Like [`new`](Traffic::new), but no message counts as late. A turn lasts for `turn_length` ns.
-    fn read(run: &'a Run, turn_length: i64, mut keep: impl FnMut(&NetEvent) -> bool) -> Self {
-        let mut traffic = Traffic {
-            messages: Vec::new(),
-            indices: HashMap::new(),
-            has_exact_causes: turn_length == 0 || !run.journal.causes.sent.is_empty(),
-        };
-        let recorded = &run.journal.causes;
-        let mut timers = run.journal.timers().iter().enumerate().peekable();
-        let mut turns: HashMap<Arc<str>, Turn> = HashMap::new();
+    /// Reads the messages with their ends, their requests and their timeouts.
+    fn read(journal: &Journal, mut keep: impl FnMut(&NetEvent) -> bool) -> Self {
+        let mut trace = Trace::default();
+        let mut timers = journal.timers().iter().enumerate().peekable();
         let mut requests: HashMap<(Arc<str>, Edn), usize> = HashMap::new();
         // The last operation of each client, for a message to it that names no request.
         let mut current: HashMap<Arc<str>, usize> = HashMap::new();
         let mut room = JournalBody::ROOM;
 
-        for (order, event) in run.journal.all().enumerate() {
+        for (order, event) in journal.all().enumerate() {
             while let Some((number, timer)) = timers.next_if(|(_, timer)| timer.time <= event.time)
             {
-                let node: Arc<str> = timer.node.as_str().into();
-                let turn = turns.entry(node.clone()).or_default().at(timer.time);
-                turn.timers.push(number);
                 if let Some(id) = timer.timed_out.and_then(|id| i64::try_from(id).ok())
-                    && let Some(&index) = requests.get(&(node, Edn::Int(id)))
+                    && let Some(&index) = requests.get(&(timer.node.as_str().into(), Edn::Int(id)))
                 {
-                    traffic.messages[index].timeout = Some(timer.time);
-                    turn.messages.push(index);
+                    trace.messages[index].timeout = Some(timer.time);
+                    trace.timed_out.insert(number, index);
                 }
             }
 
-            let time = event.time;
-            let kind = event.kind;
+            let NetEvent { time, kind, .. } = *event;
             if kind != EventKind::Send {
-                let Some(index) = traffic.index(event.id) else {
-                    continue;
-                };
-                traffic.messages[index].ends.push(End { order, time, kind });
-                // The next request of a client belongs to another operation.
-                if kind == EventKind::Recv && !is_client(&event.dest) {
-                    let turn = turns.entry(event.dest.clone()).or_default().at(time);
-                    turn.messages.push(index);
-                    turn.has_delivery = true;
+                if let Some(index) = trace.index(event.id) {
+                    trace.messages[index].ends.push(End { order, time, kind });
                 }
             } else if keep(&event) {
-                let index = traffic.messages.len();
+                let index = trace.messages.len();
                 let body = JournalBody::parse_within(&event.body, &mut room);
                 let answered = body.field("in_reply_to");
                 let answered =
                     answered.and_then(|id| requests.get(&(event.dest.clone(), id.clone())));
                 let request = answered.copied();
 
-                let turn = turns
-                    .get_mut(&event.src)
-                    .filter(|turn| time - turn.time <= turn_length);
-                let (mut causes, timers) = match (recorded.sent.get(&event.id), turn) {
-                    (Some(cause), _) => (
-                        traffic.indices(&cause.messages),
-                        Vec::from_iter(cause.timer),
-                    ),
-                    (None, Some(turn)) => turn.send(&traffic.messages, request),
-                    (None, None) => Default::default(),
-                };
-                causes.extend(request.filter(|request| !causes.contains(request)));
-
                 if let Some(id) = body.field("msg_id") {
                     requests.insert((event.src.clone(), id.clone()), index);
                 }
-                let own = run.journal.operation_of(event.id);
+                let own = journal.operation_of(event.id);
                 current.extend(own.map(|index| (event.src.clone(), index)));
                 let operation = own.or_else(|| match request {
-                    Some(request) => traffic.messages[request].operation,
+                    Some(request) => trace.messages[request].operation,
                     None => current.get(&event.dest).copied(),
                 });
 
-                traffic.indices.insert(event.id, index);
+                trace.indices.insert(event.id, index);
                 let kind = foreign_kind(&event.body).unwrap_or_else(|| body.kind.clone());
-                traffic.messages.push(Message {
+                let first_step = journal.steps.handlers_of(event.id).next();
+                trace.messages.push(Message {
                     kind: kind.replace(char::is_control, " "),
-                    is_ignored: recorded.ignored.contains(&event.id),
+                    is_ignored: first_step.is_some_and(|step| step.end == StepEnd::Ignored),
                     relevance: Relevance::Unknown,
-                    timers,
-                    sent: event,
+                    sent: event.into_owned(),
                     order,
                     body,
                     ends: Vec::new(),
@@ -314,15 +280,73 @@ impl<'a> Traffic<'a> {
                     is_late: false,
                     timeout: None,
                     request,
-                    causes,
+                    causes: Vec::new(),
+                    timers: Vec::new(),
                 });
             }
         }
-        traffic
+        trace
+    }
+
+    /// Gives each message the causes and the timers of its step. An inferred one may send for `length` ns.
+    fn add_steps(&mut self, journal: &Journal, length: i64) {
+        // The journal of a long run is in a file.
+        let mut events: Vec<(usize, NetEvent)> = Vec::new();
+        for Message {
+            sent, order, ends, ..
+        } in &self.messages
+        {
+            events.push((*order, sent.clone()));
+            events.extend(ends.iter().map(|end| {
+                let mut event = sent.clone();
+                (event.time, event.kind) = (end.time, end.kind);
+                (end.order, event)
+            }));
+        }
+        events.sort_unstable_by_key(|(order, _)| *order);
+        let inferred = Inferred::new(journal, events.iter().map(|(_, event)| event), length);
+        for step in &inferred.0 {
+            for index in self.indices(&step.sent) {
+                self.messages[index].causes = self.inferred_causes(step, index);
+                if step.causes.is_empty() {
+                    self.messages[index].timers.clone_from(&step.timers);
+                }
+            }
+        }
+        self.inferred = inferred;
+
+        for index in 0..self.messages.len() {
+            if let Some(number) = journal.steps.sender_of(self.messages[index].sent.id) {
+                let step = &journal.steps[number];
+                self.messages[index].causes = self.indices(&step.causes);
+                self.messages[index].timers.clone_from(&step.timers);
+            }
+            let Message {
+                causes, request, ..
+            } = &mut self.messages[index];
+            causes.extend(request.filter(|request| !causes.contains(request)));
+        }
+    }
+
+    /// An inferred step may stand for several. A reply does not follow from the other requests among its inputs.
+    fn inferred_causes(&self, step: &Step, index: usize) -> Vec<usize> {
+        let timed_out = step
+            .timers
+            .iter()
+            .filter_map(|timer| self.timed_out.get(timer));
+        let mut causes: Vec<usize> = timed_out
+            .copied()
+            .chain(self.indices(&step.causes))
+            .collect();
+        if let Some(request) = self.messages[index].request {
+            let is_immediate = causes.contains(&request);
+            causes.retain(|cause| !is_immediate && !self.messages[*cause].involves_client());
+        }
+        causes
     }
 
     fn find_late_messages(&mut self, run: &Run, plan: &Plan) {
-        let flight = |message: &Message<'_>| Some(message.ends.first()?.time - message.sent.time);
+        let flight = |message: &Message| Some(message.ends.first()?.time - message.sent.time);
         let between_nodes = self
             .messages
             .iter()
@@ -375,7 +399,7 @@ impl<'a> Traffic<'a> {
     }
 
     /// Returns the indices of the messages that meet a condition.
-    pub(crate) fn select(&self, condition: impl Fn(&Message<'_>) -> bool) -> Vec<usize> {
+    pub(crate) fn select(&self, condition: impl Fn(&Message) -> bool) -> Vec<usize> {
         let indices = 0..self.messages.len();
         indices
             .filter(|index| condition(&self.messages[*index]))

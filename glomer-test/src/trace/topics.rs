@@ -3,8 +3,8 @@
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::internal::Topic;
 
-use super::journal_body::JournalBody;
-use super::traffic::Traffic;
+use super::Trace;
+use crate::explanation::index::journal_body::JournalBody;
 
 /// What a message has to do with the topics of a reason. Of several that apply, the last one counts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -44,7 +44,7 @@ impl Relevance {
     }
 }
 
-impl Traffic<'_> {
+impl Trace {
     /// Sets the relevance of each message, unless none is on topic. A request and its replies share theirs, because
     /// often only one of them has the field.
     pub(crate) fn about(mut self, topics: &[Topic]) -> Self {
