@@ -1,7 +1,7 @@
 //! Reads the data in pages, in every version of their format. A comparison shows the data of two
 //! pages, and old runs have their messages nowhere else.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
@@ -10,7 +10,6 @@ use glomer_engine::internal::engine::journal::{EventKind, NetEvent};
 use glomer_runtime::sim::Dropped;
 use glomer_test::internal::stored::folder;
 use serde::Deserialize;
-use serde::de::IgnoredAny;
 
 use super::lamport;
 
@@ -18,23 +17,11 @@ use super::lamport;
 #[derive(Deserialize)]
 struct Head {
     names: Vec<String>,
-    steps: usize,
     /// The first step of each part.
     starts: Vec<usize>,
     /// The parts that a large run leaves out.
     #[serde(default)]
     missing: Vec<usize>,
-    /// The steps of timers, with the rest of their data.
-    #[serde(default)]
-    timers: Vec<(usize, IgnoredAny, IgnoredAny, IgnoredAny)>,
-    #[serde(default)]
-    failure: Option<Failure>,
-}
-
-/// The failure of a node.
-#[derive(Deserialize)]
-struct Failure {
-    step: usize,
 }
 
 /// A message from its sending to one of its ends, as [`lamport`] writes it.
@@ -76,21 +63,11 @@ pub(crate) fn data<'a>(page: &'a str, name: &str) -> Option<&'a str> {
     Some(rest.split_once("</script>")?.0)
 }
 
-/// The network events of a stored run.
-pub(crate) struct StoredEvents {
-    /// Number of steps in the diagram of the run.
-    pub(crate) steps: usize,
-    /// The steps that are not network events, such as timers.
-    pub(crate) of_nodes: HashSet<usize>,
-    /// The events that the page has, by their steps.
-    pub(crate) events: BTreeMap<usize, NetEvent>,
-}
-
 /// Reads the network events from the page in `dir` and the files beside it.
 ///
 /// # Errors
 /// If a file is missing or damaged, or a newer version of Glomer wrote it. The error names the file.
-pub(crate) fn events(dir: &Path) -> io::Result<StoredEvents> {
+pub(crate) fn events(dir: &Path) -> io::Result<Vec<NetEvent>> {
     let file = dir.join("index.html");
     let page = read(dir, "index.html")?;
     let damaged = |file: &Path, why: &str| {
@@ -118,14 +95,7 @@ pub(crate) fn events(dir: &Path) -> io::Result<StoredEvents> {
             .and_then(|texts| add_events(&mut events, &names, texts))
             .map_err(|why| damaged(file, &why))?;
     }
-    let timers = head.timers.iter().map(|(step, ..)| *step);
-    Ok(StoredEvents {
-        steps: head.steps,
-        of_nodes: timers
-            .chain(head.failure.map(|failure| failure.step))
-            .collect(),
-        events,
-    })
+    Ok(events.into_values().collect())
 }
 
 /// Reads a file that the run in `dir` must have.

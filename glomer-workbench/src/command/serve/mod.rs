@@ -279,13 +279,19 @@ impl Site<'_> {
             }
             // The page loads scripts from this address, so it must not come from the query.
             let folder = self.path_of(&dir)?;
-            io::Result::Ok((self.pages.build(&dir, false)?, name, address(&folder)))
+            let (page, run) = self.pages.build(&dir, false)?;
+            io::Result::Ok((page, run, name, address(&folder)))
         };
         let sides = [side(left)?, side(right)?];
-        let sides = sides.each_ref().map(|(page, name, address)| ComparedRun {
-            dir: page.path(),
-            name,
-            address,
+        let inputs = sides.each_ref().map(|(_, run, ..)| run.page_input());
+        let sides = [0, 1].map(|index| {
+            let (page, _, name, address) = &sides[index];
+            ComparedRun {
+                input: &inputs[index],
+                dir: page.path(),
+                name,
+                address,
+            }
         });
         Ok(self.run_page(&compare::page("Two runs side by side", sides)?))
     }

@@ -13,7 +13,7 @@ use glomer_test::internal::stored::summary::RunSummary;
 use tempfile::TempDir;
 
 use crate::command::stored::page::PageOf;
-use crate::command::stored::page_cache;
+use crate::command::stored::{StoredRun, page_cache};
 use crate::report::compare;
 
 /// Size of the files in memory, in bytes, above which the oldest page is dropped.
@@ -73,7 +73,7 @@ impl<'a> Pages<'a> {
         if let Some(page) = built().iter().find(|page| page.source == source) {
             return of_page(page);
         }
-        let folder = self.build(dir, source.is_comparison)?;
+        let (folder, _) = self.build(dir, source.is_comparison)?;
         let mut files = HashMap::new();
         for name in page_cache::page_files(folder.path())? {
             let content = fs::read(folder.path().join(&name))?;
@@ -129,7 +129,11 @@ impl<'a> Pages<'a> {
     ///
     /// # Errors
     /// If the run cannot be read, or the page cannot be written.
-    pub(super) fn build(&self, dir: &Path, with_comparison: bool) -> io::Result<TempDir> {
+    pub(super) fn build(
+        &self,
+        dir: &Path,
+        with_comparison: bool,
+    ) -> io::Result<(TempDir, StoredRun)> {
         let _building = self.building.lock().unwrap_or_else(PoisonError::into_inner);
         let folder = TempDir::with_prefix("glomer-")?;
         let page = self.page_of(dir, &folder);
@@ -139,7 +143,7 @@ impl<'a> Pages<'a> {
         } else {
             page.link_related(&run.report.case.what_if)?
         }
-        Ok(folder)
+        Ok((folder, run))
     }
 }
 

@@ -43,7 +43,7 @@ pub(in crate::command) struct StoredRun {
 }
 
 impl StoredRun {
-    pub(super) fn page_input(&self) -> ReportInput<'_> {
+    pub(in crate::command) fn page_input(&self) -> ReportInput<'_> {
         ReportInput {
             challenge: self.challenge.as_deref(),
             is_running: self.is_running,

@@ -78,9 +78,11 @@ impl PageOf<'_> {
         if !has_related(self.dir, ORIGINAL) {
             return Ok(());
         }
-        self.write_within(ORIGINAL)?;
+        let original = self.write_within(ORIGINAL)?;
+        let inputs = [original.page_input(), run.page_input()];
         let warning = RunSummary::read(self.dir).comparison_warning;
-        compare::write(self.into, &run.report.case.what_if, warning.as_deref()).map(drop)
+        let changes = &run.report.case.what_if;
+        compare::write(self.into, &inputs, changes, warning.as_deref()).map(drop)
     }
 
     /// Adds links to the pages of related runs, for a server that builds each page on request.

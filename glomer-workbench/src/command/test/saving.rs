@@ -127,11 +127,10 @@ impl Job<'_> {
             return Ok((dir, None));
         };
 
-        self.store_within(
-            &mut Report::new(Inquiry::new(original)),
-            dir.join(compare::ORIGINAL),
-        )?;
-        let difference = compare::write(&dir, &self.case.what_if, warning.as_deref())?;
+        let mut original = Report::new(Inquiry::new(original));
+        self.store_within(&mut original, dir.join(compare::ORIGINAL))?;
+        let inputs = [&original, report].map(|run| report::ReportInput::of(run, &[], ""));
+        let difference = compare::write(&dir, &inputs, &self.case.what_if, warning.as_deref())?;
         let lines: Vec<String> = warning.into_iter().chain([difference]).collect();
         Ok((dir, Some(lines.join("\n"))))
     }

@@ -7,7 +7,7 @@ use glomer_runtime::sim::Dropped;
 use glomer_test::internal::explanation::index::journal_body::JournalBody;
 
 use super::ComparedRun;
-use crate::report::{stored, text};
+use crate::report::{lamport, text};
 
 /// The first event in which two runs differ.
 pub(super) struct Difference {
@@ -19,33 +19,35 @@ pub(super) struct Difference {
     pub(super) text: String,
 }
 
-/// Compares the messages of two stored runs. Returns `None` if they are equal.
+/// Compares the messages of two runs. Returns `None` if they are equal.
 ///
 /// # Errors
 /// If the messages of a run cannot be read.
 pub(super) fn first(runs: &[ComparedRun<'_>; 2]) -> io::Result<Option<Difference>> {
-    let stored = [stored::events(runs[0].dir)?, stored::events(runs[1].dir)?];
-    let mut network =
-        (stored.each_ref()).map(|run| (0..run.steps).filter(|step| !run.of_nodes.contains(step)));
-    loop {
-        let next = network.each_mut().map(Iterator::next);
-        if next == [None, None] {
-            return Ok(None);
+    let mut diagrams = runs.map(|run| lamport::network_steps(run.input));
+    let lengths = diagrams.each_ref().map(|(_, length)| *length);
+    let next = loop {
+        let next = diagrams.each_mut().map(|(events, _)| events.next());
+        let [one, other] = next.each_ref().map(|side| Some(what(&side.as_ref()?.1)));
+        if one != other || one.is_none() {
+            break next;
         }
-        let [one, other] = [0, 1].map(|side| stored[side].events.get(&next[side]?));
-        // A page may leave out messages of a large run.
-        let is_known = [one, other].map(|side| side.is_some()) == next.map(|side| side.is_some());
-        if !is_known || one.map(what) == other.map(what) {
-            continue;
-        }
-        let steps = [0, 1].map(|side| next[side].unwrap_or(stored[side].steps));
-        let step = steps[usize::from(stored[1].steps > stored[0].steps)];
-        let time = text::moment(one.or(other).map_or(0, |event| event.time));
-        let described = [one, other].map(|event| event.map_or("ended".to_owned(), describe));
-        let [one, other] = [0, 1].map(|side| format!("{}: {}", runs[side].name, described[side]));
-        let text = format!("The runs differ from {time} on. {one}. {other}.");
-        return Ok(Some(Difference { steps, step, text }));
+    };
+    for run in runs {
+        run.input.journal.readable()?;
     }
+
+    let [one, other] = next.each_ref().map(|side| Some(&*side.as_ref()?.1));
+    let Some(event) = one.or(other) else {
+        return Ok(None);
+    };
+    let steps = [0, 1].map(|side| next[side].as_ref().map_or(lengths[side], |(step, _)| *step));
+    let step = steps[usize::from(lengths[1] > lengths[0])];
+    let time = text::moment(event.time);
+    let described = [one, other].map(|event| event.map_or("ended".to_owned(), describe));
+    let [one, other] = [0, 1].map(|side| format!("{}: {}", runs[side].name, described[side]));
+    let text = format!("The runs differ from {time} on. {one}. {other}.");
+    Ok(Some(Difference { steps, step, text }))
 }
 
 /// Returns what is the same in equal events of two runs.

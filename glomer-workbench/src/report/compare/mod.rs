@@ -14,7 +14,7 @@ use maud::{DOCTYPE, Markup, PreEscaped, html};
 use serde::Deserialize;
 
 use super::stored::data;
-use super::{STYLE, lamport, playback};
+use super::{ReportInput, STYLE, lamport, playback};
 
 /// Name of the page, beside the run with changed messages.
 pub(crate) const FILE: &str = "compare.html";
@@ -34,6 +34,8 @@ const DIFFERENCE: &str = "first difference";
 pub struct ComparedRun<'a> {
     /// Name of the run for the user.
     pub name: &'a str,
+    /// The data from which its page was written.
+    pub input: &'a ReportInput<'a>,
     /// Folder with the page of the run.
     pub dir: &'a Path,
     /// Address of that folder relative to the new page, with a slash at its end.
@@ -57,18 +59,21 @@ struct About {
 /// If a page cannot be read or written.
 pub(crate) fn write(
     dir: &Path,
+    [original, changed]: &[ReportInput<'_>; 2],
     changes: &[MessageChange],
     warning: Option<&str>,
 ) -> io::Result<String> {
-    let original = dir.join(ORIGINAL);
+    let original_dir = dir.join(ORIGINAL);
     let runs = [
         ComparedRun {
             name: "Original run",
-            dir: &original,
+            input: original,
+            dir: &original_dir,
             address: "original/",
         },
         ComparedRun {
             name: "Changed run",
+            input: changed,
             dir,
             address: "",
         },
@@ -76,7 +81,7 @@ pub(crate) fn write(
     let question = question(changes);
     let (page, difference) = page_of(&question, &runs, warning)?;
     folder::write(&dir.join(FILE), &page)?;
-    for (dir, address) in [(dir, FILE), (&original, "../compare.html")] {
+    for (dir, address) in [(dir, FILE), (&original_dir, "../compare.html")] {
         let link = html! { p { (question) " " a href=(address) { "Compare both runs" } } };
         super::add_link(dir, &link.into_string())?;
     }

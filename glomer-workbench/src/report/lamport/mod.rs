@@ -23,7 +23,7 @@ use glomer_engine::internal::period::FaultPeriod;
 use glomer_runtime::driver::{is_client, is_service};
 use glomer_test::internal::explanation::index::journal_body::JournalBody;
 use glomer_test::internal::explanation::trail::{Event, Row};
-use glomer_test::internal::stored::page_input::FailedTurn;
+use glomer_test::internal::stored::page_input::{FailedTurn, ReportInput};
 use maud::{Markup, PreEscaped, html};
 use serde::Serialize;
 
@@ -465,4 +465,18 @@ fn is_init(event: &NetEvent) -> bool {
     // Parsing takes long, so search for the word first.
     event.body.contains("init")
         && ["init", "init_ok"].contains(&JournalBody::parse(&event.body).kind.as_str())
+}
+
+/// Returns the network events in the diagram of a run with their steps, and the number of all steps.
+pub(super) fn network_steps<'a>(
+    run: &'a ReportInput<'_>,
+) -> (impl Iterator<Item = (usize, Cow<'a, NetEvent>)>, usize) {
+    let of_nodes = node_events::from_journal(run.journal, run.failed.as_ref());
+    let survey = Survey::new(run.journal, &of_nodes, &[], &[]);
+    let steps = steps(run.journal, of_nodes.into_iter(), survey.with_init);
+    let events = steps.filter_map(|(step, event)| match event {
+        Step::Network(event) => Some((step, event)),
+        Step::Node(_) => None,
+    });
+    (events, survey.steps)
 }

@@ -1,14 +1,45 @@
 //! The comparison of two runs, in a real browser.
 
-use std::fs;
+use std::path::Path;
+use std::{fs, io};
 
+use glomer_engine::internal::AnyWorkload;
+use glomer_engine::internal::engine::journal::Journal;
+use glomer_test::history::History;
+use glomer_test::internal::checks::verdicts::Verdicts;
+use glomer_test::internal::explanation::Explanation;
 use glomer_test::record::TimerEvent;
+use glomer_test::verdict::Verdict;
+use glomer_test::workloads::Broadcast;
+use glomer_test::{Results, Run};
+use glomer_workbench::internal::report::ReportInput;
 use glomer_workbench::internal::report::compare::{ComparedRun, page};
 use serde_json::json;
 use tempfile::TempDir;
 
 use super::browser::{fits, run_scripts};
 use super::sample::{Net, Report};
+
+/// Returns the page that compares two runs, each with its name, the folder of its page and its journal.
+fn page_of(sides: [(&str, &Path, Journal); 2]) -> io::Result<String> {
+    let workload = AnyWorkload::new(Broadcast::default());
+    let history = History::default();
+    let checked = Verdicts::of_workload(Verdict::new(true));
+    let results = Results::of_history(&history, &checked, Explanation::default(), Vec::new());
+    let sides =
+        sides.map(|(name, dir, journal)| (name, dir, Run::recorded(history.clone(), journal)));
+    let inputs = sides
+        .each_ref()
+        .map(|(.., run)| ReportInput::new(&workload, run, &results));
+    let addresses = sides.each_ref().map(|(name, ..)| format!("{name}/"));
+    let runs = [0, 1].map(|side| ComparedRun {
+        name: sides[side].0,
+        input: &inputs[side],
+        dir: sides[side].1,
+        address: &addresses[side],
+    });
+    page("Two runs", runs)
+}
 
 /// Creates the page that compares two runs. The network loses the second gossip message in the left
 /// run only.
@@ -18,28 +49,31 @@ fn comparison() -> Report {
 
 /// Creates the same page. Only the right run has timers, at these times in ms.
 fn comparison_with_timers(timers: &[i64]) -> Report {
+    let journal = |is_lost: bool| {
+        let mut net = Net::default();
+        for (ms, id, value) in [(1000, 1, 7), (4000, 4, 8)] {
+            let request = format!(r#"{{"type":"broadcast","message":{value},"msg_id":{id}}}"#);
+            net.send((ms, id), ("c9", "n0"), &request);
+            net.recv((ms + 1, id), ("c9", "n0"), &request);
+            let gossip = format!(r#"{{"type":"gossip","message":{value}}}"#);
+            net.send((ms + 2, id + 1), ("n0", "n1"), &gossip);
+            if value == 8 && is_lost {
+                net.lose((ms + 3, id + 1), ("n0", "n1"), &gossip)
+            } else {
+                net.recv((ms + 3, id + 1), ("n0", "n1"), &gossip)
+            }
+        }
+        if !is_lost {
+            for ms in timers {
+                net.0
+                    .add_timer(TimerEvent::new(ms * 1_000_000, "n0", "the end of a sleep"));
+            }
+        }
+        net.0
+    };
     let run = |is_lost: bool| {
         Report::with(|parts| {
-            let mut net = Net::default();
-            for (ms, id, value) in [(1000, 1, 7), (4000, 4, 8)] {
-                let request = format!(r#"{{"type":"broadcast","message":{value},"msg_id":{id}}}"#);
-                net.send((ms, id), ("c9", "n0"), &request);
-                net.recv((ms + 1, id), ("c9", "n0"), &request);
-                let gossip = format!(r#"{{"type":"gossip","message":{value}}}"#);
-                net.send((ms + 2, id + 1), ("n0", "n1"), &gossip);
-                if value == 8 && is_lost {
-                    net.lose((ms + 3, id + 1), ("n0", "n1"), &gossip)
-                } else {
-                    net.recv((ms + 3, id + 1), ("n0", "n1"), &gossip)
-                }
-            }
-            if !is_lost {
-                for ms in timers {
-                    net.0
-                        .add_timer(TimerEvent::new(ms * 1_000_000, "n0", "the end of a sleep"));
-                }
-            }
-            parts.journal = net.0;
+            parts.journal = journal(is_lost);
             parts.states = format!(r#"states("n0",[[0,0,0,"{is_lost}"]],null,1)"#);
         })
     };
@@ -52,12 +86,11 @@ fn comparison_with_timers(timers: &[i64]) -> Report {
         }
     }
     let folders = ["left", "right"].map(|name| dir.path().join(name));
-    let side = |name, dir, address| ComparedRun { name, dir, address };
-    let sides = [
-        side("left", &folders[0], "left/"),
-        side("right", &folders[1], "right/"),
-    ];
-    let page = page("Two runs", sides).unwrap();
+    let page = page_of([
+        ("left", &folders[0], journal(true)),
+        ("right", &folders[1], journal(false)),
+    ])
+    .unwrap();
     fs::write(dir.path().join("index.html"), page).unwrap();
     Report(dir)
 }
@@ -148,11 +181,7 @@ fn the_comparison_fits_a_phone_and_a_desktop() {
 fn an_error_names_a_run_whose_page_has_no_data() {
     let dir = TempDir::new().unwrap();
     fs::write(dir.path().join("index.html"), "<html>").unwrap();
-    let side = ComparedRun {
-        name: "Monday's run",
-        dir: dir.path(),
-        address: "",
-    };
-    let error = page("Two runs", [side, side]).unwrap_err().to_string();
+    let side = || ("Monday's run", dir.path(), Journal::default());
+    let error = page_of([side(), side()]).unwrap_err().to_string();
     assert_eq!(error, "Monday's run: the page lacks its data");
 }

@@ -23,7 +23,7 @@ pub(super) fn has_messages(dir: &Path) -> bool {
 /// If a file is missing or damaged, or a newer version of Glomer wrote it. The error names the file.
 pub fn journal(dir: &Path) -> io::Result<Journal> {
     let mut journal = Journal::default();
-    for event in events(dir)?.events.into_values() {
+    for event in events(dir)? {
         journal.record(event);
     }
     Ok(journal)
