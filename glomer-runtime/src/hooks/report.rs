@@ -20,7 +20,7 @@ pub(crate) struct TurnReport<'a> {
     /// The options that the node asked for first in this turn.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     chosen: BTreeMap<String, Chosen>,
-    /// The steps of the turn, if the clock asked for them or named markers.
+    /// The steps of the turn that the clock asked for, if there are any, or if it named markers.
     #[serde(skip_serializing_if = "Option::is_none")]
     record: Option<StepReport>,
 }
@@ -57,7 +57,9 @@ impl TurnReporter {
             state: self.states.as_mut().and_then(|states| states.change(node)),
             sometimes: self.cases.take(),
             chosen,
-            record: node.take_steps(),
+            record: node
+                .take_steps()
+                .filter(|record| !record.steps.is_empty() || record.look.is_some()),
         }
     }
 }

@@ -199,9 +199,11 @@ impl NodeSlot {
         if self.wakes_first_at.take() == Some(run_time) {
             body += r#","wakes_first":true"#;
         }
-        if wanted.steps != Recorded::Nothing {
-            body += &format!(r#","record":{}"#, serde_json::json!(wanted.steps));
-        }
+        body += match wanted.steps {
+            Recorded::Nothing => "",
+            Recorded::Timers => r#","record":"timers""#,
+            Recorded::All => r#","record":"all""#,
+        };
         if !wanted.markers.is_empty() {
             body += &format!(r#","follow":{}"#, serde_json::json!(wanted.markers));
         }
