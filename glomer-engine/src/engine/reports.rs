@@ -65,9 +65,11 @@ impl Engine {
             return;
         };
         let name = self.names[node].clone();
-        let mut lookout = self.lookout(now).filter(|_| report.look.is_some());
-        if let Some((lookout, look)) = lookout.as_mut().zip(report.look) {
-            lookout.add_look(node, look);
+        let mut lookout = None;
+        if let Some(look) = report.look
+            && let Some(looking) = self.lookout(now)
+        {
+            lookout.insert(looking).add_look(node, look);
         }
         recorder.add_turn(nanos(now), (node, &name), report.steps, |number, record| {
             (lookout.as_mut()).is_some_and(|lookout| lookout.add_step(node, number, record))
@@ -85,7 +87,8 @@ impl Engine {
         let Some(recorder) = &mut self.step_recorder else {
             return;
         };
-        let (time, name) = (nanos(now), &*self.names[node]);
+        let time = nanos(now);
+        let name = &*self.names[node];
         let timeouts = timeouts
             .iter()
             .map(|msg_id| TimerEvent::timeout(time, name, *msg_id));

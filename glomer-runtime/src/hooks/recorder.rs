@@ -297,9 +297,9 @@ impl<S: 'static> Node<S> {
                 recorder.tasks.insert(task, recorder.lineage.clone());
             }
 
-            recorder.open.function = origin()
-                .filter(|_| recorder.wants_open())
-                .map(SourceFunction::new);
+            if recorder.wants_open() {
+                recorder.open.function = origin().map(SourceFunction::new);
+            }
             self.add_log(&mut recorder.open);
             if let Some(following) = &mut recorder.following {
                 let look = recorder.report.look.get_or_insert_default();

@@ -138,11 +138,10 @@ impl<'a> ReportInput<'a> {
                 FailedTurn {
                     incident,
                     message: step.input.message(),
-                    timer: step
-                        .timers
-                        .last()
-                        .copied()
-                        .filter(|_| step.input.message().is_none()),
+                    timer: match step.input.message() {
+                        Some(_) => None,
+                        None => step.timers.last().copied(),
+                    },
                     breaks_invariant: run.violation.is_some(),
                 }
             }),

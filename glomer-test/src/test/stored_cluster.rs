@@ -212,7 +212,8 @@ fn journal(failed: &FailedCluster<'_>) -> Journal {
         None
     };
     for (at, node, step) in failed.timers.iter().filter(|timer| Some(timer.0) >= first) {
-        let (time, node) = (nanos(*at), &failed.nodes[*node]);
+        let time = nanos(*at);
+        let node = &failed.nodes[*node];
         if !step.continues
             && let Some(timer) = TimerEvent::of_step(time, node, step)
         {

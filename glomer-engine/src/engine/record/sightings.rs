@@ -170,7 +170,9 @@ impl<'a> Lookout<'a> {
 
         let has_room = self.sightings.all.len() < MAX_SIGHTINGS / 2;
         let is_kept = step.holdings.is_some() || self.looks_closely() || has_room;
-        step.number = step.number.filter(|_| is_kept);
+        if !is_kept {
+            step.number = None;
+        }
         self.add_whole_state(node, &mut step);
         if is_kept {
             self.add(node, Seen::Step(step));

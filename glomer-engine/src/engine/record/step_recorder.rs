@@ -57,9 +57,7 @@ impl StepRecorder {
     pub(crate) fn wanted(&self) -> Recorded {
         match self.recorded {
             Recorded::All if self.bytes < MAX_BYTES => Recorded::All,
-            Recorded::All | Recorded::Timers if self.timers.len() < Journal::MOST_TIMERS => {
-                Recorded::Timers
-            }
+            Recorded::All | Recorded::Timers if self.has_room_for_timer() => Recorded::Timers,
             _ => Recorded::Nothing,
         }
     }
@@ -79,10 +77,15 @@ impl StepRecorder {
 
     /// Adds a timer, and returns its index if there is room.
     pub(crate) fn add_timer(&mut self, timer: TimerEvent) -> Option<usize> {
-        (self.timers.len() < Journal::MOST_TIMERS).then(|| {
-            self.timers.push(timer);
-            self.timers.len() - 1
-        })
+        if !self.has_room_for_timer() {
+            return None;
+        }
+        self.timers.push(timer);
+        Some(self.timers.len() - 1)
+    }
+
+    fn has_room_for_timer(&self) -> bool {
+        self.timers.len() < Journal::MOST_TIMERS
     }
 
     /// Adds the steps of a turn. `is_needed` gets each record, with the number that its step would have.
@@ -99,7 +102,8 @@ impl StepRecorder {
                 timer = TimerEvent::of_step(time, name, &record)
                     .and_then(|timer| self.add_timer(timer));
             }
-            if !is_needed(self.steps.len(), &mut record) && self.wanted() != Recorded::All {
+            let is_sighted = is_needed(self.steps.len(), &mut record);
+            if !is_sighted && self.wanted() != Recorded::All {
                 continue;
             }
 

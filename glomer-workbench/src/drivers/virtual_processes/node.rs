@@ -139,7 +139,7 @@ impl NodeSlot {
     }
 
     /// Writes the message that starts a turn, and the messages of the turn, as far as the pipe
-    /// accepts them. The node follows the `markers` during this turn.
+    /// accepts them.
     pub(super) fn begin_turn(&mut self, now: Duration, greeting: Greeting<'_>, wanted: Wanted<'_>) {
         let was_halted = std::mem::replace(&mut self.halt, Halt::None) == Halt::Released;
         if was_halted
