@@ -19,7 +19,7 @@ pub(crate) struct Log {
     waiting: RefCell<VecDeque<Record>>,
     size: Cell<usize>,
     keeps_all: Cell<bool>,
-    /// The new records, if the node records its steps.
+    /// The first new records and all failures, if the node records its steps.
     copies: RefCell<Option<Vec<Record>>>,
     /// The errors that are older than all waiting records.
     old_errors: RefCell<Vec<Record>>,
@@ -28,6 +28,9 @@ pub(crate) struct Log {
 }
 
 impl Log {
+    /// The number of log lines that the record of a step keeps.
+    pub(crate) const LINES_OF_STEP: usize = 5;
+
     pub(crate) fn set_level(&self, level: Level) {
         self.level.set(level);
     }
@@ -96,7 +99,10 @@ impl Log {
 
     /// Logs a record at any level.
     pub(super) fn push(&self, record: Record) {
-        if let Some(copies) = &mut *self.copies.borrow_mut() {
+        let is_failure = record.level == Level::Error || record.unhandled.is_some();
+        if let Some(copies) = &mut *self.copies.borrow_mut()
+            && (copies.len() < Log::LINES_OF_STEP || is_failure)
+        {
             copies.push(record.clone());
         }
 

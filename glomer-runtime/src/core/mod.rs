@@ -32,7 +32,7 @@ pub(crate) use self::claims::{Access, Clash, NameKind};
 pub use self::contents::{Contents, Write};
 pub(crate) use self::identity::Identity;
 use self::life::Life;
-use self::log::Log;
+pub(crate) use self::log::Log;
 pub(crate) use self::origin::{Annotated, Origin, OriginKind};
 use self::outbox::Outbox;
 pub use self::output::{Action, Batch, Outgoing, Output, Writes};

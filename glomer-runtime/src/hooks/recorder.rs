@@ -17,15 +17,14 @@ use super::step::{
     MessageRef, Recorded, SourceFunction, StepEnd, StepInput, StepRecord, StepReport,
 };
 use super::trigger::body;
-use crate::core::{Origin, TimerAction};
+use crate::core::{Log, Origin, TimerAction};
 use crate::log::Level;
 use crate::node::Node;
 
-/// The limits that keep a report short, unless the driver follows markers: the steps of a turn, the causes and the
-/// log lines of a step, and the bytes of a line or a body.
+/// The limits that keep a report short, unless the driver follows markers: the steps of a turn, the causes of a
+/// step, and the bytes of a line or a body.
 const MAX_STEPS: usize = 1_000;
 const MAX_CAUSES: usize = 50;
-const MAX_LINES: usize = 5;
 const MAX_BYTES: usize = 200;
 
 #[derive(Default)]
@@ -332,7 +331,7 @@ impl<S: 'static> Node<S> {
                 _ => StepEnd::Returned,
             };
             step.end = step.end.max(end);
-            if step.log.len() < MAX_LINES {
+            if step.log.len() < Log::LINES_OF_STEP {
                 step.log.push(shortened(&record.text));
             }
         }
