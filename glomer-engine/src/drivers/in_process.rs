@@ -283,6 +283,10 @@ impl VirtualNodes for InProcess<'_> {
                 checked = self.check_invariants(now, *node);
             }
         }
+        // The check after the last step of a turn follows the report of that step.
+        if let Some((_, incident)) = &self.violation {
+            outlet.note_violation(&incident.node);
+        }
         checked.map(|()| nodes)
     }
 

@@ -147,6 +147,11 @@ impl Outlet<'_> {
         self.engine.add_steps(self.now, node, report);
     }
 
+    /// Notes that an invariant did not hold after a step of a node in this round.
+    pub fn note_violation(&mut self, node: &str) {
+        self.engine.note_violation(self.now, node);
+    }
+
     /// Takes the timers of a program that reports no steps: the `msg_id`s of its timeouts, and the others in words.
     pub fn add_timers(&mut self, node: usize, timeouts: &[u64], others: &[String]) {
         self.engine.add_timers(self.now, node, timeouts, others);

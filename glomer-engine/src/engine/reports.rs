@@ -77,6 +77,12 @@ impl Engine {
         self.step_recorder = Some(recorder);
     }
 
+    pub(crate) fn note_violation(&mut self, now: Duration, node: &str) {
+        if let Some(recorder) = &mut self.step_recorder {
+            recorder.note_violation(nanos(now), node);
+        }
+    }
+
     pub(crate) fn add_timers(
         &mut self,
         now: Duration,

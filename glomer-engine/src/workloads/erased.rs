@@ -10,6 +10,7 @@ use glomer_checkers_core::history::typed::TypedHistory;
 use glomer_checkers_core::history::{History, Op, OpType};
 use glomer_checkers_core::internal::{TypedHistoryExt, objects};
 use glomer_checkers_core::verdict::Verdict;
+use glomer_runtime::Error;
 use serde_json::Value;
 
 use super::answer::Answer;
@@ -178,6 +179,14 @@ impl AnyWorkload {
             Answer::Unexamined(code) if self.0.examines(&notation(invoked), code) => Answer::NoData,
             answer => answer,
         }
+    }
+
+    /// Returns the error codes that count as a result of an operation.
+    #[doc(hidden)]
+    pub fn examined_codes(&self, invoked: &Op) -> Vec<u32> {
+        let mut codes = vec![Error::KEY_DOES_NOT_EXIST, Error::PRECONDITION_FAILED];
+        codes.retain(|code| self.0.examines(&notation(invoked), *code));
+        codes
     }
 
     /// Returns whether an operation may change data.

@@ -55,3 +55,16 @@ pub struct MessageOnLink {
     /// Number of the message on its link, from 1.
     pub number: u64,
 }
+
+impl Follow {
+    /// Asks for the whole state after each step of a run.
+    pub fn states() -> Follow {
+        Follow {
+            markers: Markers::default(),
+            unmarked: Vec::new(),
+            wanted: vec![glomer_runtime::internal::WHOLE_STATE],
+            during: crate::engine::sightings::BEFORE_START..=i64::MAX,
+            closely: Vec::new(),
+        }
+    }
+}

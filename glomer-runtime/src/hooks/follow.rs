@@ -4,7 +4,7 @@
 //! this code. So it must create no standard hash table, which would shift the seeded keys of the node's tables.
 
 use super::step::Look;
-use super::{Holdings, occurrences};
+use super::{Holdings, Shown, occurrences};
 use crate::core::{Contents, Write};
 use crate::node::Node;
 
@@ -32,6 +32,11 @@ impl Following {
 }
 
 impl<S: 'static> Node<S> {
+    /// Returns the state for an explanation, which needs all its fields.
+    pub(crate) fn long_state(&self) -> Option<Shown> {
+        self.registry.show(&**self.states.first()?, MAX_STATE_BYTES)
+    }
+
     /// Returns the holdings and the state, each only if it has changed and the driver wants it.
     pub(super) fn look_after_step(
         &self,
@@ -57,9 +62,7 @@ impl<S: 'static> Node<S> {
         if !self.core.life.is_ready() {
             return (None, None);
         }
-        let state = self.states.first();
-        let Some(state) = state.and_then(|state| self.registry.show(&**state, MAX_STATE_BYTES))
-        else {
+        let Some(state) = self.long_state() else {
             return (None, None);
         };
         look.bytes += state.text.len() + self.disk(Contents::size).unwrap_or(0);

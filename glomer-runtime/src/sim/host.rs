@@ -460,7 +460,7 @@ impl Host {
         }
         if is_over {
             self.members[node].ended_after_panic = true;
-            self.members[node].state_at_panic = self.state_text(node);
+            self.members[node].state_at_panic = self.long_state_text(node);
             self.end(node, CrashCause::Panic, OVER);
         }
     }
@@ -629,6 +629,10 @@ impl Host {
         self.members[node].node.as_ref()?.describe(trigger)
     }
 
+    fn long_state_text(&self, node: usize) -> Option<String> {
+        Some(self.members[node].node.as_ref()?.long_state()?.text)
+    }
+
     pub(super) fn note_violation(&self, node: usize) {
         if let Some(running) = &self.members[node].node {
             running.core.hooks.note_violation();
@@ -748,7 +752,7 @@ pub trait HostExt {
     /// Takes the new steps of a node that records them.
     fn take_steps(&mut self, node: usize) -> Option<StepReport>;
 
-    /// Returns the states of up to five nodes as text, each truncated to 16,384 characters, with their names. The
+    /// Returns the states of up to five nodes as text, each truncated to 1 MiB, with their names. The
     /// states of the `first` nodes come first. Of more nodes, those with different states take precedence.
     fn state_excerpts(&self, first: &[usize]) -> Vec<(String, String)>;
 }
@@ -803,14 +807,10 @@ impl HostExt for Host {
 
     fn state_excerpts(&self, first: &[usize]) -> Vec<(String, String)> {
         const NODES: usize = 5;
-        const LENGTH: usize = 16 << 10;
         let others = (0..self.members.len()).filter(|other| !first.contains(other));
         let excerpt = |node: usize| {
             let at_panic = || self.members[node].state_at_panic.clone();
-            let mut state = self.state_text(node).or_else(at_panic)?;
-            if let Some((end, _)) = state.char_indices().nth(LENGTH) {
-                state.replace_range(end.., "…");
-            }
+            let state = self.long_state_text(node).or_else(at_panic)?;
             Some((self.names[node].clone(), state))
         };
         let nodes = first.iter().copied().chain(others);

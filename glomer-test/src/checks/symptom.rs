@@ -8,6 +8,7 @@ use glomer_checkers_core::history::{Op, Process};
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::epilogue::Stuck;
+use glomer_engine::internal::request_error::ERROR_CODE;
 use glomer_engine::internal::{Answer, SettingExt};
 use glomer_runtime::Error;
 
@@ -21,9 +22,6 @@ pub struct Symptom {
     pub(crate) scope: Scope,
     /// The operations that ended as the last try did, since the node last served one in the scope.
     pub(crate) alike: Vec<Op>,
-    /// If the last try timed out: the earlier timeouts of its function that no fault excuses. A node may hang on one
-    /// key long before it hangs on all.
-    pub(crate) earlier: Vec<Op>,
     /// Number of tries in the epilogue, and the time of the first one in ns.
     pub(crate) tries: usize,
     pub(crate) first_try: i64,
@@ -33,13 +31,36 @@ pub struct Symptom {
     /// Whether the node replied to it and to most tries with a definite error, as a correct follower may.
     pub(crate) is_refused: bool,
     /// The code of that error if most tries got it, unless it says that the node waits for others.
-    pub(crate) refusal: Option<u32>,
+    pub(crate) refusal: Option<Refusal>,
     /// When the run gave up the last try, if its client never did.
     pub(crate) given_up: Option<i64>,
     /// The write that each try lacked, as in [`Stuck`].
     pub(crate) lacks: Option<String>,
     pub(crate) writes: Vec<usize>,
     pub(crate) has_unique_value: bool,
+}
+
+/// The code of an error.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Refusal {
+    /// `None` if the reply had no number there.
+    pub(crate) code: Option<i64>,
+    /// Whether the protocol defines it.
+    pub(crate) is_defined: bool,
+}
+
+impl Refusal {
+    fn new(completed: &Op) -> Option<Refusal> {
+        let defined = Answer::code(completed).map(i64::from);
+        Some(Refusal {
+            code: if defined.is_some() {
+                defined
+            } else {
+                completed.extra(ERROR_CODE)?.as_int()
+            },
+            is_defined: defined.is_some(),
+        })
+    }
 }
 
 /// What a node is stuck on.
@@ -67,7 +88,6 @@ impl Symptom {
             node: log.node.clone(),
             home: stuck.node.clone(),
             alike: log.alike(&scope, start),
-            earlier: log.earlier_timeouts(start),
             scope,
             tries: stuck.tries.len(),
             first_try: log.first_try.time,
@@ -110,8 +130,7 @@ impl Symptom {
 
     /// Returns the time of the first operation that may show it.
     pub(crate) fn since(&self) -> i64 {
-        let first = self.earlier.iter().chain(&self.alike).next();
-        first.unwrap_or(&self.last).time
+        self.alike.first().unwrap_or(&self.last).time
     }
 }
 
@@ -134,14 +153,6 @@ impl<'a> ClientRequest<'a> {
             return None;
         }
         self.completed
-    }
-
-    /// Returns whether a fault was active when the request began, or began before it ended.
-    fn overlaps_fault(self, run: &Run) -> bool {
-        let start = self.invoked.time;
-        let end = self.completed.map_or(i64::MAX, |op| op.time);
-        let mut faults = run.journal.faults().iter();
-        faults.any(|fault| fault.covers(start) || (start..=end).contains(&fault.start))
     }
 }
 
@@ -269,32 +280,20 @@ impl<'a> RequestLog<'a> {
             .collect()
     }
 
-    /// Returns the timeouts of the last try's function before the index `start`, if only the node can explain them.
-    fn earlier_timeouts(&self, start: usize) -> Vec<Op> {
-        // An outage follows passed probes, so the node worked after them. Constant loss explains any timeout.
-        let are_excused = self.run.epilogue.had_outage() || self.plan.p_loss.is_some();
-        if self.last_try.reply().is_some() || are_excused {
-            return Vec::new();
-        }
-        self.ended_like_last_try()
-            .filter(|request| {
-                request.invoked.index < start && request.invoked.f == self.last_try.invoked.f
-            })
-            .filter(|request| !request.overlaps_fault(self.run))
-            .map(|request| request.invoked.clone())
-            .collect()
-    }
-
     /// Returns the error code of the last try, if more than half of the tries got it.
-    fn refusal(&self) -> Option<u32> {
-        let code = Answer::code(self.last_try.reply()?)?;
-        let waits_for_others = [Error::TIMEOUT, Error::TEMPORARILY_UNAVAILABLE].contains(&code);
+    fn refusal(&self) -> Option<Refusal> {
+        let reply = self.last_try.reply()?;
+        let waits_for_others = matches!(
+            Answer::code(reply),
+            Some(Error::TIMEOUT | Error::TEMPORARILY_UNAVAILABLE)
+        );
         if waits_for_others || self.stuck.lacks.is_some() {
             return None;
         }
 
-        self.holds_for_most_tries(|op| Answer::code(op) == Some(code))
-            .then_some(code)
+        let refusal = Refusal::new(reply)?;
+        self.holds_for_most_tries(|op| Refusal::new(op) == Some(refusal))
+            .then_some(refusal)
     }
 
     fn holds_for_most_tries(&self, test: impl Fn(&Op) -> bool) -> bool {

@@ -2,53 +2,16 @@
 //!
 //! A state is the text of `Debug`, or JSON. Both nest their parts in brackets, with commas between them.
 
-use std::collections::BTreeMap;
-
 use glomer_checkers_core::internal::shortened;
 
 /// Maximum nesting depth to which states are compared.
-const DEPTH: usize = 8;
+pub(super) const DEPTH: usize = 8;
 /// Number of equal characters that precede the first difference of long strings.
-const CONTEXT: usize = 20;
+pub(super) const CONTEXT: usize = 20;
 
 /// Returns each path at which states differ, with the value that each has there.
 pub(super) fn between(states: &[&str]) -> Vec<(String, Vec<String>)> {
     differences("", states, DEPTH)
-}
-
-/// Returns each path at which a state has changed, with the old and the new value. Unlike [`between`], it names
-/// single entries of a map. The value of a missing entry is empty.
-pub(super) fn changes(before: &str, after: &str) -> Vec<(String, [String; 2])> {
-    changes_at("", [before, after], DEPTH)
-}
-
-fn changes_at(path: &str, values: [&str; 2], depth: usize) -> Vec<(String, [String; 2])> {
-    if values[0] == values[1] {
-        return Vec::new();
-    }
-    if let [Some(old), Some(new)] = values.map(Group::parse)
-        && depth > 0
-        && old.start == new.start
-        && let (Some(old), Some(new)) = (old.fields(), new.fields())
-    {
-        let mut old = BTreeMap::from_iter(old);
-        let mut entries = Vec::from_iter(
-            new.into_iter()
-                .map(|(name, value)| (name, [old.remove(name).unwrap_or_default(), value])),
-        );
-        entries.extend(old.into_iter().map(|(name, value)| (name, [value, ""])));
-        let changes = entries
-            .into_iter()
-            .flat_map(|(name, values)| changes_at(&joined(path, name), values, depth - 1));
-        return changes.collect();
-    }
-    if values.iter().all(|value| value.len() <= CONTEXT) {
-        return vec![(path.to_owned(), values.map(str::to_owned))];
-    }
-    let differing = differences(path, &values, depth).into_iter();
-    differing
-        .map(|(path, values)| (path, [0, 1].map(|side| values[side].clone())))
-        .collect()
 }
 
 /// Returns each path at which the strings differ, with the value that each string has there.
@@ -129,7 +92,7 @@ fn abridged_at(text: &str, depth: usize) -> String {
     )
 }
 
-fn joined(path: &str, name: &str) -> String {
+pub(super) fn joined(path: &str, name: &str) -> String {
     let word = name.trim_matches('"');
     let is_word = word.starts_with(char::is_alphabetic)
         && word.chars().all(|c| c.is_alphanumeric() || c == '_');
@@ -181,15 +144,15 @@ fn without_common_items(groups: &[Group<'_>]) -> Vec<String> {
 }
 
 /// A string with items in brackets: `Node { term: 3, log: [] }`.
-struct Group<'a> {
+pub(super) struct Group<'a> {
     /// The text up to and with the opening bracket.
-    start: &'a str,
-    items: Vec<&'a str>,
-    end: &'a str,
+    pub(super) start: &'a str,
+    pub(super) items: Vec<&'a str>,
+    pub(super) end: &'a str,
 }
 
 impl<'a> Group<'a> {
-    fn parse(text: &'a str) -> Option<Group<'a>> {
+    pub(super) fn parse(text: &'a str) -> Option<Group<'a>> {
         let open = text
             .find(['{', '[', '(', '"'])
             .filter(|offset| !text[*offset..].starts_with('"'))?;
@@ -203,7 +166,7 @@ impl<'a> Group<'a> {
     }
 
     /// Returns the names and values of the items, if all have a name.
-    fn fields(&self) -> Option<Vec<(&'a str, &'a str)>> {
+    pub(super) fn fields(&self) -> Option<Vec<(&'a str, &'a str)>> {
         let field = |item: &&'a str| {
             let name = *split(item, b':')?.first()?;
             Some((name, item.get(name.len() + 1..)?.trim()))

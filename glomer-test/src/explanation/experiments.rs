@@ -1,6 +1,7 @@
 //! What repetitions of a failed run showed, as `run.json` stores it.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use glomer_checkers_core::internal::shortened;
 use glomer_engine::internal::drivers::run::Run;
@@ -10,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use super::differences;
 use super::trail::Trail;
-use super::turns::Turns;
+use super::turns::{Turn, Turns};
 
 /// Maximum number of changed fields, and of the characters of a field's path or value.
 const MAX_CHANGES: usize = 12;
@@ -29,6 +30,8 @@ pub struct Experiments {
     pub stall: Stall,
     /// The turns that led to the failure.
     pub turns: Turns,
+    /// All turns of the run. They have their [own files](crate::stored::steps).
+    pub all_turns: Arc<[Turn]>,
     /// What a node logged when it got the request that failed.
     pub logged: Option<TurnLog>,
 }

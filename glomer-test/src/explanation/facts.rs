@@ -40,6 +40,13 @@ pub(crate) enum Evidence<'a> {
     /// The run ended by crashing all nodes at this time.
     FinalCrash(i64, &'a Epilogue),
     KillOfAll,
+    /// A write is missing at a node, and no message could have brought it.
+    SilentNodes,
+    /// The code with which a stuck node replies, and those that the workload would take as a result.
+    UndefinedCode {
+        sent: Edn,
+        examined: Vec<u32>,
+    },
     /// Shortcuts that may be the only cause.
     Shortcuts(Shortcuts),
     /// Too little succeeded at this latency, but the probes passed.

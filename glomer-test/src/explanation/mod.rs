@@ -128,8 +128,8 @@ impl Explanation {
         }
         if trial.validity() == Validity::False {
             why.trails.clone_from(&experiments.trails);
-            why.turns.clone_from(&experiments.turns);
         }
+        why.turns.clone_from(&experiments.turns);
         why
     }
 
@@ -164,7 +164,7 @@ impl Explanation {
             let mut reason = draft.reason;
             for fact in &facts {
                 why.note(fact);
-                reason = with_fact(reason, fact, &experiments.stall);
+                reason = with_fact(reason, fact, experiments);
             }
             reason = with_errors(reason, &errors);
             why.quoted
@@ -258,20 +258,10 @@ impl Explanation {
         trails.chain([self.turns.lines(WIDTH)]).collect()
     }
 
-    /// Returns the trails for the end of a failure. A trail of messages only repeats the turns, if these are whole.
-    pub(crate) fn main_trails(&self) -> &[Trail] {
-        if self.turns.is_whole {
-            &[]
-        } else {
-            &self.trails
-        }
-    }
-
-    /// Returns whether a diagram would only repeat the turns and the trail. If no node lost the value of a trail, its
-    /// messages are innocent, and the turns have the wrong answer.
-    pub(crate) fn turns_suffice(&self) -> bool {
-        let is_healthy = |trail: &Trail| trail.sight == Sight::States && trail.loss().is_none();
-        self.turns.is_whole || self.turns.has_answer && self.trails.first().is_some_and(is_healthy)
+    /// Returns the trails for the end of a failure. A trail of messages only repeats the turns, if these have states.
+    pub(crate) fn main_trails(&self) -> impl Iterator<Item = &Trail> {
+        let trails = self.trails.iter();
+        trails.filter(|trail| !self.turns.is_whole || trail.sight != Sight::Messages)
     }
 
     /// Returns the text for the end of a failure: the main lines of the reasons up to the decisive one, and the
@@ -286,7 +276,7 @@ impl Explanation {
         };
         main.forget_maelstrom();
         let is_in_trail = |subject: &Subject| {
-            let mut operations = self.main_trails().iter().flat_map(Trail::operations);
+            let mut operations = self.main_trails().flat_map(Trail::operations);
             operations.any(|index| *subject == Subject::Operation(index))
         };
         for reason in &mut main.reasons {

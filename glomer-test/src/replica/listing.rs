@@ -163,7 +163,7 @@ pub(super) fn message(
     code: Vec<String>,
     advice: impl IntoIterator<Item = String>,
 ) -> String {
-    let mut lines = compared("Value", &failure.values);
+    let mut lines = compared("Value", &failure.values, &[]);
     lines.extend(advice);
     let index = if code.len() <= SCREEN { 0 } else { lines.len() };
     lines.splice(index..index, code);

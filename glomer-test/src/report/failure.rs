@@ -65,7 +65,7 @@ impl Layout<'_> {
         let paragraphs = [
             Some(self.heading().into()),
             self.faults_and_diagram().map(with_short_lines),
-            Some(with_short_lines(self.turns())),
+            Some(with_short_lines(self.turns().into())),
             self.end_of_node().map(Blocks::from),
             self.figures().map(Blocks::from),
             Some(self.shown().inquiry.notes.join("\n").into()),
@@ -162,23 +162,17 @@ impl Layout<'_> {
         }
 
         let diagram = Diagram::of(shown, self.width);
-        let is_drawn = has_order && !shown.results.why.turns_suffice() && diagram.adds_to_reason();
+        let is_drawn = has_order && !shown.results.why.turns.is_whole && diagram.adds_to_reason();
         Some(if is_drawn {
-            diagram.for_screen(DIAGRAM_ROWS, &self.way_to_all)
+            diagram.in_lines(DIAGRAM_ROWS, &self.way_to_all)
         } else {
             diagram.fault_listing().into()
         })
     }
 
-    /// Turns that stand in for the diagram say where the other messages are.
-    fn turns(&self) -> Blocks {
-        let why = &self.shown().results.why;
-        let mut text = why.turns.lines(self.width);
-        if !why.turns_suffice() {
-            return text.trim_start().into();
-        }
-        text += "\nThe run has further messages. ";
-        self.way_to_all.clone().after(text.trim_start())
+    fn turns(&self) -> String {
+        let text = self.shown().results.why.turns.lines(self.width);
+        text.trim_start().to_owned()
     }
 
     /// Returns the figures of a checker that gives no reason.
@@ -216,7 +210,6 @@ impl Layout<'_> {
         why.extend(
             explanation
                 .main_trails()
-                .iter()
                 .map(|trail| format!("\n{}", trail.brief(self.width))),
         );
         why

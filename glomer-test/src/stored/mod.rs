@@ -9,4 +9,5 @@ pub mod observations;
 pub mod page_input;
 pub mod save;
 pub mod stand_in;
+pub mod steps;
 pub mod summary;

@@ -7,10 +7,10 @@ use std::path::Path;
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{History, Op};
 
-use super::events;
 use super::folder::{self, NODE_LOGS, SCHEDULE};
 use super::page_input::{PageWriter, ReportInput};
 use super::summary::RunSummary;
+use super::{events, steps};
 use crate::judge::ending::{Ending, Reader};
 use crate::log_files::write_records;
 use crate::report::results::Results;
@@ -72,6 +72,7 @@ pub fn report(
     folder::mark_unfinished(dir)?;
     // The schedule may fill the disk, and the results matter more.
     write_results(dir, &report.results, report.ending())?;
+    steps::write(dir, &report.inquiry.experiments.all_turns)?;
     if files == Files::Words {
         summary.write(dir)?;
         folder::mark_finished(dir)?;

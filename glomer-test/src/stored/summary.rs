@@ -266,6 +266,7 @@ impl RunSummary {
             stall: self.stall.clone(),
             turns: self.turns.clone(),
             logged: self.logged.clone(),
+            ..Experiments::default()
         }
     }
 

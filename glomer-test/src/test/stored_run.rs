@@ -13,6 +13,7 @@ use crate::report::Report;
 use crate::stored::folder::{self, SCHEDULE, SMALLEST};
 use crate::stored::page_input::PageWriter;
 use crate::stored::save::{self, Files};
+use crate::stored::steps;
 use crate::stored::summary::RunSummary;
 
 const FOLDER: &str = "glomer-reports";
@@ -37,14 +38,21 @@ pub(super) fn store(fill: impl FnOnce(&Path) -> io::Result<PathBuf>) -> String {
         .and_then(|()| folder::make_empty_dir(&dir))
         .and_then(|()| folder::mark_unfinished(&dir))
         .and_then(|()| fill(&dir));
-    match (stored, PageWriter::registered()) {
-        (Err(error), _) => format!("The run has no report: {error}"),
-        (Ok(dir), Some(_)) => format!("Report: {}", dir.join("index.html").display()),
-        (Ok(dir), None) => {
-            let dir = quoted(&dir.display().to_string());
-            let missing = if is_installed() { "" } else { NOT_INSTALLED };
-            format!("For a report, run: glomer explain {dir}{missing}")
-        }
+    let dir = match stored {
+        Ok(dir) => dir,
+        Err(error) => return format!("The run has no report: {error}"),
+    };
+
+    let report = if PageWriter::registered().is_some() {
+        format!("Report: {}", dir.join("index.html").display())
+    } else {
+        let dir = quoted(&dir.display().to_string());
+        let missing = if is_installed() { "" } else { NOT_INSTALLED };
+        format!("For a report, run: glomer explain {dir}{missing}")
+    };
+    match steps::pointer(&dir) {
+        Some(steps) => format!("{steps}\n{report}"),
+        None => report,
     }
 }
 

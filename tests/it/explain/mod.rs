@@ -9,6 +9,7 @@ mod layout;
 mod loops;
 mod noise;
 mod quotes;
+mod rare_steps;
 mod replicas;
 mod reports;
 mod states;

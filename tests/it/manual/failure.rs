@@ -6,7 +6,7 @@ use super::readme::{blocks, example, read, root};
 
 const PAGE: &str = "docs/how-to/reading-a-failure.md";
 /// The examples from this heading on come from other nodes.
-const OTHER_FAILURES: &str = "## Other kinds of failure";
+const OTHER_FAILURES: &str = "## The steps";
 
 /// Returns the failure with the names of the reader's crate, and with `…` for its folders.
 fn as_in_a_new_crate(failure: &str) -> String {

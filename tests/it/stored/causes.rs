@@ -104,3 +104,20 @@ fn each_stored_message_of_a_glomer_node_has_its_step() {
     );
     unpack("events-3/runs").expect("explain store/steps --all", 0, "its request #5 share");
 }
+
+#[test]
+fn stored_steps_give_the_lines_that_their_version_wrote() {
+    let sandbox = unpack("steps-1/runs");
+    let written = sandbox.read("store/smallest/steps.txt");
+    assert!(written.contains("messages {} → {38}"), "{written}");
+    assert_eq!(
+        sandbox.glomer("explain store/smallest --steps"),
+        (Some(0), written)
+    );
+
+    let newer = r#"echo '{"version":2}' | gzip > store/smallest/steps.jsonl.gz"#;
+    let mut write = Command::new("sh");
+    write.args(["-c", newer]).current_dir(sandbox.dir());
+    assert!(write.status().unwrap().success());
+    sandbox.expect("explain store/smallest --steps", 255, "version 2");
+}

@@ -18,7 +18,7 @@ const MAX_BYTES: usize = 2 << 30;
 /// Maximum number of sightings. Steps that change nothing may fill only half of them.
 const MAX_SIGHTINGS: usize = 200_000;
 /// Maximum number of bytes of the whole states that steps keep.
-const MAX_KEPT_BYTES: usize = 16 << 20;
+const MAX_KEPT_BYTES: usize = 64 << 20;
 
 /// The time of all sightings before the history begins, such as those of `init`.
 pub const BEFORE_START: i64 = -1;
@@ -129,7 +129,13 @@ impl<'a> Lookout<'a> {
         let looks_closely = self.looks_closely();
         let watched = self.sightings.nodes.entry(node).or_default();
         watched.spent = watched.spent.saturating_sub(BYTES_PER_TURN);
-        if watched.spent < FIRST_BYTES || looks_closely {
+        // All steps need their states, so one node may use up the room for these.
+        let is_in_budget = if self.follow.wanted.contains(&WHOLE_STATE) {
+            watched.spent < MAX_KEPT_BYTES && self.sightings.kept_bytes < MAX_KEPT_BYTES
+        } else {
+            watched.spent < FIRST_BYTES
+        };
+        if is_in_budget || looks_closely {
             &self.follow.wanted
         } else {
             watched.state = None;

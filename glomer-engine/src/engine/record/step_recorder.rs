@@ -129,6 +129,17 @@ impl StepRecorder {
         }
     }
 
+    /// Notes that an invariant does not hold after the turn of a node, unless an earlier step has broken it.
+    pub(crate) fn note_violation(&mut self, time: i64, node: &str) {
+        let steps = self.steps.iter_mut().rev().map(|pending| &mut pending.step);
+        let mut of_turn: Vec<&mut Step> = steps.take_while(|step| step.time == time).collect();
+        if of_turn.iter().all(|step| !step.breaks_invariant)
+            && let Some(last) = of_turn.iter_mut().find(|step| step.node == node)
+        {
+            last.breaks_invariant = true;
+        }
+    }
+
     /// Moves all to the journal, whose times count from `origin`.
     pub(crate) fn finish(self, journal: &mut Journal, origin: i64) {
         for mut timer in self.timers {

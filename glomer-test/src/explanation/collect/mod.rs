@@ -12,6 +12,8 @@ pub(crate) mod stuck;
 pub(crate) mod suspects;
 mod unhandled;
 
+use glomer_checkers_core::internal::ReasonExt;
+
 use glomer_engine::internal::SettingExt;
 
 use super::draft::{Draft, Drafts, MAX_REASONS};
@@ -57,9 +59,18 @@ pub(super) fn collect<'a>(
         draft.errors = unhandled::errors(&draft.focus, run);
     }
     if let Some(Draft {
-        focus, candidates, ..
+        reason,
+        focus,
+        candidates,
+        ..
     }) = all.get_mut(decisive)
     {
+        let is_of_missing_write = reason.is_of_convergence()
+            || focus.missing_at.is_some()
+            || index.stuck.is_some_and(|stuck| stuck.lacks.is_some());
+        if is_of_missing_write && run.schedule.nodes.len() > 1 && index.has_silent_nodes() {
+            candidates.push(Fact::Evidence(Evidence::SilentNodes));
+        }
         let logged = experiments.logged.as_ref().map(Evidence::Logged);
         let evidence = logged.into_iter().chain(cited::topics(focus, index));
         candidates.extend(evidence.map(Fact::Evidence));

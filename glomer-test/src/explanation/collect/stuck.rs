@@ -43,6 +43,7 @@ pub(super) fn evidence<'a>(
     };
     let last_try = Request::new(&first.last, first, index.trace());
     facts.push(Evidence::Tries(first, last_try, &index.run.epilogue));
+    facts.extend(undefined_code(first, index));
 
     let others: Vec<&Symptom> = symptoms
         .iter()
@@ -95,18 +96,32 @@ fn failed_request<'a>(symptom: &'a Symptom, index: &'a Index<'_>) -> Vec<Evidenc
     facts
 }
 
-/// Returns the first operation that reached the node, and ended as the probes did.
+/// Returns the first operation that reached the node after its last success, and ended as the probes did.
 fn first_failure<'a>(symptom: &'a Symptom, trace: &Trace) -> &'a Op {
-    let messages = &trace.messages;
-    let hanging = symptom.earlier.iter().filter(|op| {
-        let request = telling_request(op, Some(symptom), trace);
-        messages.iter().all(|reply| reply.request != request)
-    });
     let has_arrived = |op: &&Op| {
-        telling_request(op, Some(symptom), trace).is_some_and(|index| !messages[index].is_dropped())
+        telling_request(op, Some(symptom), trace)
+            .is_some_and(|index| !trace.messages[index].is_dropped())
     };
-    let first = hanging.chain(&symptom.alike).find(has_arrived);
+    let first = symptom.alike.iter().find(has_arrived);
     first.or(symptom.alike.first()).unwrap_or(&symptom.last)
+}
+
+/// The history has no code that is not a number, so this reads the reply.
+fn undefined_code<'a>(symptom: &Symptom, index: &Index<'_>) -> Option<Evidence<'a>> {
+    symptom
+        .refusal
+        .as_ref()
+        .filter(|refusal| !refusal.is_defined)?;
+    let trace = index.trace();
+    let request = telling_request(&symptom.last, Some(symptom), trace)?;
+    let reply = trace
+        .messages
+        .iter()
+        .rfind(|reply| reply.request == Some(request))?;
+    Some(Evidence::UndefinedCode {
+        sent: reply.body.field("code").cloned().unwrap_or_default(),
+        examined: index.plan.workload.examined_codes(&symptom.last),
+    })
 }
 
 /// Returns the request that ended an operation. A `poll` of kafka also commits, for example.

@@ -86,11 +86,10 @@ impl<'a> Index<'a> {
     pub(crate) fn trace(&self) -> &Trace {
         self.trace.get_or_init(|| {
             let last = self.complete_since();
-            let failures = self
+            let first = self
                 .stuck
                 .iter()
-                .flat_map(|stuck| [&stuck.earlier, &stuck.alike]);
-            let first = failures.flat_map(|ops| ops.iter().take(FEW_OPERATIONS));
+                .flat_map(|stuck| stuck.alike.iter().take(FEW_OPERATIONS));
             let writes = self.stuck.iter().flat_map(|stuck| stuck.writes.first());
             let first = Vec::from_iter(first.map(|op| op.index).chain(writes.copied()));
 

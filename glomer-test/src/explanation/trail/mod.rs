@@ -158,23 +158,6 @@ impl Trail {
         rows.map(|(_, row)| row)
     }
 
-    /// Returns whether states show the value at each node that answered without it. Otherwise, the cause may be a
-    /// function that never touched it.
-    pub(crate) fn reaches_witnesses(&self) -> bool {
-        let changes = self.rows.iter().filter(|row| row.event.is_change());
-        let holders = Vec::from_iter(changes.flat_map(Row::turns).map(|turn| &turn.node));
-        let mut replies = self.rows.iter().filter(|row| {
-            matches!(
-                row.event,
-                Event::Replied {
-                    reply: Reply::Without,
-                    ..
-                }
-            )
-        });
-        self.sight != Sight::Messages && replies.all(|row| holders.contains(&&row.turn.node))
-    }
-
     /// Returns the row in which a node first lost its last copy of the value, or else those in its memory or on its disk.
     pub fn loss(&self) -> Option<&Row> {
         let losses = self.rows.iter().filter(|row| row.event.is_loss());

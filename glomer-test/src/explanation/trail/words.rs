@@ -13,7 +13,7 @@ use crate::explanation::text::{columns, seconds};
 
 /// Maximum number of names in a list.
 const MAX_NAMES: usize = 5;
-/// Maximum width of the column of events. A longer event shifts only its own row.
+/// Maximum width of the column of events. A longer event has a line of its own.
 const MAX_WIDTH: usize = 50;
 /// Number of spaces before each column.
 const GAP: usize = 2;
@@ -59,60 +59,40 @@ impl Trail {
         self.table(self.main_rows(), Some(width))
     }
 
-    /// With a width, only removals and the first row of a function have its source location. A row that is too wide
-    /// leaves the location to a list below the rows, and then gives up its alignment.
+    /// With a width, only removals and the first row of a function have its source location. If one of these rows would
+    /// be too wide, a list below the rows has the locations.
     fn table<'r>(&self, rows: impl Iterator<Item = &'r Row>, width: Option<usize>) -> String {
-        let rows = Vec::from_iter(rows.map(|row| (row, row.cells())));
-        let [times, mut events, mut causes, locations] = [0, 1, 2, 3].map(|column| {
+        let rows: Vec<(&Row, [String; 4])> = rows.map(|row| (row, row.cells())).collect();
+        let widest = |column: usize, max: usize| {
             let widths = rows.iter().map(|(_, cells)| columns(&cells[column]));
-            widths
-                .filter(|width| *width <= MAX_WIDTH)
-                .max()
-                .unwrap_or(0)
-        });
-        if let Some(width) = width {
-            // The column of events narrows for the locations, as long as half of the rows stay aligned.
-            let room = width.saturating_sub(times + 4 * GAP);
-            let mut widths = Vec::from_iter(rows.iter().map(|(_, cells)| columns(&cells[1])));
-            widths.sort_unstable();
-            let median = widths.get(widths.len() / 2).copied().unwrap_or(0);
-            for (_, [_, event, cause, location]) in &rows {
-                let rest = room.saturating_sub(columns(cause) + columns(location));
-                if columns(event).max(median) <= rest {
-                    events = events.min(rest);
-                }
-            }
-            causes = causes.min(room.saturating_sub(events + locations));
-        }
+            widths.filter(|width| *width <= max).max().unwrap_or(0)
+        };
+        let [times, causes, locations] = [0, 2, 3].map(|column| widest(column, usize::MAX));
+        let room = width
+            .unwrap_or(usize::MAX)
+            .saturating_sub(times + causes + 3 * GAP);
+        let events = widest(1, MAX_WIDTH.min(room));
+        let has_room_for_locations = events + GAP + locations <= room;
 
         let mut text = format!("{}:", self.heading());
         let mut located = BTreeSet::new();
         let mut unlocated = BTreeMap::new();
         for (row, [time, event, cause, location]) in &rows {
-            let line = |events: usize, causes: usize, location: &str| {
-                let line =
-                    format!("  {time:>times$}  {event:events$}  {cause:causes$}  {location}");
-                line.trim_end().to_owned()
-            };
-            // The widest form that fits, if any.
-            let fitting = |location: &str| {
-                let mut lines = [causes, 0]
-                    .into_iter()
-                    .map(|causes| line(events, causes, location));
-                lines.find(|line| width.is_none_or(|width| columns(line) <= width))
-            };
-            let wants_location =
-                width.is_none() || row.event.is_removal() || !located.contains(location);
-            text.push('\n');
-            if wants_location && let Some(line) = fitting(location) {
-                located.insert(location);
-                text += &line;
-            } else {
+            let is_first = located.insert(location);
+            let mut shown = "";
+            if !has_room_for_locations {
                 unlocated.extend(row.function_name().map(|name| (location, name)));
-                text += &fitting("").unwrap_or_else(|| line(0, 0, ""));
+            } else if width.is_none() || row.event.is_removal() || is_first {
+                shown = location;
             }
+
+            // The other cells stay in their columns, on the next line.
+            let mut start = format!("  {time:>times$}  {event:events$}");
+            if columns(event) > events && !cause.is_empty() {
+                start += &format!("\n  {:times$}  {:events$}", "", "");
+            }
+            text += format!("\n{start}  {cause:causes$}  {shown}").trim_end();
         }
-        unlocated.retain(|location, _| !located.contains(location));
         if !unlocated.is_empty() {
             let functions = unlocated
                 .iter()
@@ -334,5 +314,41 @@ fn names(names: &[String]) -> String {
         0 => "no node".to_owned(),
         1..=MAX_NAMES => listed(&Vec::from_iter(names.iter().map(String::as_str))),
         count => format!("{} and {} others", names[..2].join(", "), count - 2),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_long_cell_moves_no_column() {
+        let row = |field: &str, location: &str| {
+            let held = |fields| json!({"fields": fields, "disk": 0, "is_truncated": false});
+            json!({
+                "turn": {"time": 1, "node": "n0", "message": {"id": 1, "kind": "add", "src": "c1"}}, "others": [],
+                "event": {"type": "changed", "before": held(json!({})), "after": held(json!({field: 1})), "is_late": false},
+                "function": {"name": "add", "location": location},
+            })
+        };
+        for length in (1..90).step_by(4) {
+            let long = "x".repeat(length);
+            let rows = [
+                row("set", "a.rs:1"),
+                row(&long, "a.rs:2"),
+                row("set", &long),
+            ];
+            let trail = json!({
+                "operation": 0, "value": "1", "lookalikes": 0, "sight": "states", "rows": rows, "left_out": 0, "messages": [],
+            });
+            let text = serde_json::from_value::<Trail>(trail).unwrap().brief(80);
+            let starts: Vec<usize> = text
+                .lines()
+                .filter_map(|line| line.find("add from c1"))
+                .collect();
+            assert_eq!(starts, [starts[0]; 3], "{text}");
+        }
     }
 }

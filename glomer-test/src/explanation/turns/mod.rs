@@ -1,14 +1,21 @@
-//! The turns of a small run: which function ran, on which message, what it changed, and what it sent.
+//! The steps of a failed run: which function ran, on which message, what it changed, and what it sent.
 //!
-//! `read` finds all turns in a replay, and `choose` keeps those that may have led to the failure. Neither knows a
-//! workload. Changes come from the text of states, so no verdict may depend on them.
+//! `read` finds all steps in a replay, and `choose` keeps the rarest. Neither knows a workload. Changes come from the
+//! text of states, so no verdict may depend on them.
 
+mod changes;
 pub(crate) mod choose;
 pub(crate) mod read;
 mod words;
 
+use glomer_checkers_core::internal::shortened;
 use glomer_runtime::internal::SourceFunction;
 use serde::{Deserialize, Serialize};
+
+/// Maximum number of characters in a row: of a path or a value, of a message between nodes, and of one to or from a client.
+const MAX_VALUE: usize = 32;
+const MAX_CONTENT: usize = 45;
+const MAX_ANSWER: usize = 100;
 
 /// The chosen turns of a run, as `run.json` stores them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -16,16 +23,18 @@ use serde::{Deserialize, Serialize};
 pub struct Turns {
     /// The turns, oldest first.
     pub rows: Vec<Turn>,
-    /// The number of further turns that had an input or an effect.
+    /// The number of further turns.
     pub left_out: usize,
-    /// The functions that ran while a write was missing, and never had a visible effect.
+    /// The functions that never had a visible effect. Only earlier versions gave them no row.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub idle: Vec<SourceFunction>,
     /// Whether no node showed a state.
     pub lacks_states: bool,
-    /// Whether the rows have all changes with their messages, so that a diagram would only repeat them.
+    /// Whether the rows have the changes with their messages, and so replace the diagram.
     pub is_whole: bool,
-    /// Whether the rows have the turn that gave a wrong answer.
-    pub has_answer: bool,
+    /// The paths at which the states of the nodes differed from the start.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub always_different: Vec<String>,
 }
 
 /// What one function did at one moment.
@@ -43,18 +52,26 @@ pub struct Turn {
     /// The type and the first fields of the timer's message that it handled.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub timer: Option<String>,
-    /// Whether it handled, sent or changed something about a topic of the reason.
-    #[serde(skip)]
-    is_on_topic: bool,
     /// The path of each changed field, with its old and its new value. A value is empty if it did not exist.
     pub changes: Vec<(String, [String; 2])>,
     /// The number of further changes.
+    #[serde(skip_serializing_if = "is_zero")]
     pub more_changes: usize,
     /// The messages that it sent.
     pub sent: Vec<Quote>,
     /// Whether it panicked, or reported another error that fails a test.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub has_panicked: bool,
+    /// Whether an invariant did not hold after it.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub breaks_invariant: bool,
+    /// The first lines that it logged.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub log: Vec<String>,
+}
+
+fn is_zero(count: &usize) -> bool {
+    *count == 0
 }
 
 /// What caused a turn.
@@ -92,7 +109,7 @@ pub struct Quote {
 impl Turns {
     /// Returns whether there is nothing to show.
     pub fn is_empty(&self) -> bool {
-        self.rows.is_empty() && self.idle.is_empty()
+        self.rows.is_empty() && self.idle.is_empty() && !self.is_whole
     }
 }
 
@@ -109,7 +126,65 @@ impl Turn {
         self.cause().into_iter().chain(&self.sent)
     }
 
-    fn has_effect(&self) -> bool {
-        !self.changes.is_empty() || !self.sent.is_empty() || self.has_panicked
+    /// Returns the turn as a row, with the changes at these indices. Beside changes, a message to a peer has only its type.
+    fn abridged(&self, changes: &[usize]) -> Turn {
+        let short = |text: &String| shortened(text, MAX_VALUE);
+        let changes: Vec<_> = changes.iter().map(|index| &self.changes[*index]).collect();
+        let mut sent: Vec<Quote> = self.sent.iter().map(Quote::abridged).collect();
+        for quote in sent
+            .iter_mut()
+            .filter(|quote| quote.operation.is_none() && !changes.is_empty())
+        {
+            quote.content.clone_from(&quote.kind);
+        }
+
+        Turn {
+            time: self.time,
+            node: self.node.clone(),
+            function: self.function.clone(),
+            input: match &self.input {
+                Input::Message(quote) => Input::Message(quote.abridged()),
+                Input::Timeout(quote) => Input::Timeout(quote.abridged()),
+                other => other.clone(),
+            },
+            timer: self
+                .timer
+                .as_ref()
+                .map(|timer| shortened(timer, MAX_CONTENT)),
+            changes: changes
+                .iter()
+                .map(|(path, values)| (short_path(path), values.each_ref().map(short)))
+                .collect(),
+            more_changes: self.changes.len() - changes.len(),
+            sent,
+            log: Vec::new(),
+            ..*self
+        }
     }
+}
+
+impl Quote {
+    fn abridged(&self) -> Quote {
+        let max = if self.operation.is_some() || self.kind == "error" {
+            MAX_ANSWER
+        } else {
+            MAX_CONTENT
+        };
+        Quote {
+            kind: shortened(&self.kind, max),
+            content: shortened(&self.content, max),
+            peer: self.peer.clone(),
+            ..*self
+        }
+    }
+}
+
+/// Shortens the middle of a path, where its keys are.
+fn short_path(path: &str) -> String {
+    let count = path.chars().count();
+    if count <= MAX_VALUE {
+        return path.to_owned();
+    }
+    let end: String = path.chars().skip(count - MAX_VALUE / 3).collect();
+    shortened(path, MAX_VALUE * 2 / 3) + &end
 }

@@ -1,37 +1,41 @@
 //! Reads the turns of a run from the steps that its replay saw.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 
-use glomer_checkers_core::internal::{Topic, shortened};
+use glomer_checkers_core::internal::Topic;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::sightings::{Seen, Sighting};
 use glomer_engine::internal::engine::steps::Step;
 use glomer_runtime::internal::{StepEnd, StepInput};
 
+use super::changes::{ChangeKind, changes};
 use super::{Input, Quote, Turn};
-use crate::explanation::differences::changes;
 use crate::explanation::index::Index;
 use crate::explanation::index::content::{content, data};
 use crate::explanation::index::journal_body::JournalBody;
 use crate::trace::topics::Relevance;
 use crate::trace::{Message, Trace};
 
-/// Maximum number of changes of a turn, and of the characters of a path or a value.
-const MAX_CHANGES: usize = 4;
-const MAX_VALUE: usize = 50;
-/// Maximum number of characters of a message, and of an error.
-const MAX_CONTENT: usize = 70;
-const MAX_ERROR: usize = 200;
+/// A turn, with what its choice needs to know.
+pub(crate) struct ReadTurn {
+    pub(crate) turn: Turn,
+    /// For each change: its path without keys, and its kind.
+    pub(super) kinds: Vec<(String, ChangeKind)>,
+    /// Whether it handled, sent or changed something about a topic of the reason.
+    pub(super) is_on_topic: bool,
+    /// Whether the node showed a new state.
+    pub(super) has_state: bool,
+}
 
 /// Returns all turns of a replay, oldest first. `index` is that of the run, which has the same messages.
-pub(crate) fn turns(replay: &Run, index: &Index<'_>) -> Vec<Turn> {
+pub(crate) fn turns(replay: &Run, index: &Index<'_>) -> Vec<ReadTurn> {
     let mut reader = Reader {
         trace: index.trace(),
         topics: index.topics,
         states: HashMap::new(),
         restarting: HashSet::new(),
     };
-    let mut turns: Vec<Turn> = Vec::new();
+    let mut turns = Vec::new();
     for Sighting { time, node, seen } in &replay.sightings.all {
         let node = replay.schedule.nodes[*node].as_str();
         match seen {
@@ -54,6 +58,22 @@ pub(crate) fn turns(replay: &Run, index: &Index<'_>) -> Vec<Turn> {
     turns
 }
 
+/// Returns the first state of each node of a replay.
+pub(crate) fn first_states(replay: &Run) -> Vec<(String, String)> {
+    let mut first = BTreeMap::new();
+    for Sighting { node, seen, .. } in &replay.sightings.all {
+        if let Seen::Step(after) = seen
+            && let Some(state) = &after.state
+        {
+            first.entry(*node).or_insert(state);
+        }
+    }
+    let named = first
+        .into_iter()
+        .map(|(node, state)| (replay.schedule.nodes[node].clone(), state.clone()));
+    named.collect()
+}
+
 struct Reader<'a> {
     trace: &'a Trace,
     topics: &'a [Topic],
@@ -63,7 +83,7 @@ struct Reader<'a> {
 }
 
 impl<'a> Reader<'a> {
-    fn turn(&mut self, time: i64, node: &'a str, step: Step, state: Option<&'a str>) -> Turn {
+    fn turn(&mut self, time: i64, node: &'a str, step: Step, state: Option<&'a str>) -> ReadTurn {
         let has_restarted = state.is_some() && self.restarting.remove(node);
         let input = if has_restarted {
             Input::Restart
@@ -74,43 +94,47 @@ impl<'a> Reader<'a> {
             StepInput::Timer(body) => Some(JournalBody::parse(body)),
             _ => None,
         };
-        let mut changed = state.map_or(Vec::new(), |state| {
+        let changed = state.map_or(Vec::new(), |state| {
             changes(self.states.insert(node, state).unwrap_or_default(), state)
         });
-        changed.sort_by_cached_key(|(path, _)| !is_entry_of(path, self.topics));
-        let short = |text: &String| shortened(text, MAX_VALUE);
-        let first_changes = changed.iter().take(MAX_CHANGES);
+        let (changes, kinds) = changed
+            .into_iter()
+            .map(|change| ((change.path, change.values), (change.field, change.kind)))
+            .unzip();
 
         let sent = step.sent.iter().filter_map(|id| self.message(*id));
-        let sent = sent
-            .map(|message| quote(message, &message.sent.dest))
-            .collect();
-        let mut turn = Turn {
+        let turn = Turn {
             time,
             node: node.to_owned(),
             function: step.function,
-            has_panicked: step.end >= StepEnd::Panicked,
             input,
-            timer: timer
-                .as_ref()
-                .map(|body| shortened(&(body.kind.clone() + &data(body)), MAX_CONTENT)),
-            is_on_topic: false,
-            changes: first_changes
-                .map(|(path, values)| (short(path), values.each_ref().map(short)))
+            timer: timer.as_ref().map(|body| body.kind.clone() + &data(body)),
+            changes,
+            more_changes: 0,
+            sent: sent
+                .map(|message| quote(message, &message.sent.dest))
                 .collect(),
-            more_changes: changed.len().saturating_sub(MAX_CHANGES),
-            sent,
+            has_panicked: step.end >= StepEnd::Panicked,
+            breaks_invariant: step.breaks_invariant,
+            log: step.log,
         };
+
         let of_messages = turn
             .messages()
             .filter_map(|quote| self.message(quote.id))
             .map(|message| message.relevance);
         let of_timer = timer.map(|timer| Relevance::new(&timer, self.topics));
-        turn.is_on_topic = of_messages.chain(of_timer).max() == Some(Relevance::OnTopic)
-            || changed
+        let is_on_topic = of_messages.chain(of_timer).max() == Some(Relevance::OnTopic)
+            || turn
+                .changes
                 .iter()
                 .any(|(path, _)| is_entry_of(path, self.topics));
-        turn
+        ReadTurn {
+            turn,
+            kinds,
+            is_on_topic,
+            has_state: state.is_some(),
+        }
     }
 
     /// Returns a message, unless it sets up a node.
@@ -144,15 +168,10 @@ fn is_entry_of(path: &str, topics: &[Topic]) -> bool {
 }
 
 fn quote(message: &Message, peer: &str) -> Quote {
-    let max = if message.kind == "error" {
-        MAX_ERROR
-    } else {
-        MAX_CONTENT
-    };
     Quote {
         id: message.sent.id,
-        kind: shortened(&message.kind, max),
-        content: shortened(&content(message), max),
+        kind: message.kind.clone(),
+        content: content(message),
         peer: peer.to_owned(),
         operation: message.operation,
         is_dropped: message.is_dropped(),

@@ -6,6 +6,7 @@ use glomer_checkers_core::internal::{counted, shortened};
 use glomer_runtime::internal::SourceFunction;
 
 use super::{Input, Quote, Turn, Turns};
+use crate::explanation::WIDTH;
 use crate::explanation::text::{columns, seconds, wrap};
 
 /// Maximum number of different messages that a row quotes, and of the characters of their receivers.
@@ -25,8 +26,8 @@ impl Turns {
     /// Says what the rows do not show, if anything.
     pub fn limits(&self) -> Option<String> {
         let mut limits = Vec::new();
-        if self.left_out > 0 {
-            limits.push(format!("Left out: {}.", counted(self.left_out, "turn")));
+        if self.left_out > 0 && !self.rows.is_empty() {
+            limits.push(format!("Left out: {}.", counted(self.left_out, "step")));
         }
         if !self.idle.is_empty() {
             let idle = self
@@ -38,7 +39,7 @@ impl Turns {
                 Vec::from_iter(idle).join(", ")
             ));
         }
-        if self.lacks_states {
+        if self.lacks_states && !self.is_empty() {
             limits.push("To see changes, derive `Debug` for the state.".to_owned());
         }
         (!limits.is_empty()).then(|| limits.join(" ").replace(char::is_control, " "))
@@ -61,19 +62,14 @@ impl Turns {
         for [time, node, cause, location, effect] in &rows {
             let start = format!("  {time:>times$}  {node:nodes$}  ");
             let indent = columns(&start) + 2;
-            let room = width.saturating_sub(indent);
             let cause = if !location.is_empty() && located.insert(location) {
                 format!("{cause}, {location}:")
             } else {
                 format!("{cause}:")
             };
-            text += &format!("\n{start}");
-            if columns(&cause) + columns(effect) <= room {
-                text += &format!("{cause} {effect}");
-            } else {
-                let lines = [&cause, effect].map(|part| wrap(part, room, &[' ']));
-                text += &lines.concat().join(&format!("\n{:indent$}", ""));
-            }
+            let row = format!("{cause} {effect}");
+            let lines = wrap(&row, width.saturating_sub(indent), &[' ']);
+            text += &format!("\n{start}{}", lines.join(&format!("\n{:indent$}", "")));
         }
         text.extend(self.limits().map(|limits| format!("\n  {limits}")));
         text
@@ -81,23 +77,51 @@ impl Turns {
 }
 
 impl Turn {
-    /// Returns the time, the node, the function with its input, the function's source location, and the effect.
-    pub fn cells(&self) -> [String; 5] {
-        let time = if self.time < 0 {
+    /// Returns about how many lines the row takes in a usual terminal.
+    pub(super) fn height(&self) -> usize {
+        const INDENT: usize = 18;
+        let [_, _, call, _, effect] = self.cells();
+        wrap(&format!("{call}: {effect}"), WIDTH - INDENT, &[' ']).len()
+    }
+
+    /// Returns all of the turn in one line.
+    pub fn line(&self) -> String {
+        let location = self
+            .function
+            .as_ref()
+            .map(|function| format!(", {}", function.location));
+        let mut line = format!(
+            "{}  {}  {}{}: {}",
+            self.moment(),
+            self.node,
+            self.call(),
+            location.unwrap_or_default(),
+            self.effect(usize::MAX)
+        );
+        line.extend(self.log.iter().map(|logged| format!("; logged {logged:?}")));
+        line.replace(char::is_control, " ")
+    }
+
+    fn moment(&self) -> String {
+        if self.time < 0 {
             "start".to_owned()
         } else {
             seconds(self.time)
-        };
+        }
+    }
+
+    /// Returns the time, the node, the function with its input, the function's source location, and the effect.
+    pub fn cells(&self) -> [String; 5] {
         let location = self
             .function
             .as_ref()
             .map(|function| function.location.clone());
         let cells = [
-            time,
+            self.moment(),
             self.node.clone(),
             self.call(),
             location.unwrap_or_default(),
-            self.effect(),
+            self.effect(MAX_SENT),
         ];
         cells.map(|cell| cell.replace(char::is_control, " "))
     }
@@ -107,7 +131,7 @@ impl Turn {
         let input = match &self.input {
             Input::None => match &self.timer {
                 Some(timer) => format!("{timer} (timer)"),
-                None => return self.function.as_ref().map_or("a turn".to_owned(), name),
+                None => return self.function.as_ref().map_or("a step".to_owned(), name),
             },
             Input::Restart => "restart".to_owned(),
             Input::Timeout(request) => format!("timeout of {} #{}", request.kind, request.id),
@@ -126,7 +150,7 @@ impl Turn {
         }
     }
 
-    fn effect(&self) -> String {
+    fn effect(&self, max_sent: usize) -> String {
         let changes = self.changes.iter().map(|(path, [old, new])| {
             let path = if path.is_empty() { "state" } else { path };
             match (old.is_empty(), new.is_empty()) {
@@ -145,11 +169,15 @@ impl Turn {
         parts.extend(
             groups
                 .by_ref()
-                .take(MAX_SENT)
-                .map(|group| self.sending(group)),
+                .take(max_sent)
+                .map(|group| self.sending(group, max_sent > MAX_SENT)),
         );
         let more = groups.flatten().count();
         parts.extend((more > 0).then(|| counted(more, "more message")));
+        parts.extend(
+            self.breaks_invariant
+                .then(|| "broke an invariant".to_owned()),
+        );
         if parts.is_empty() {
             return "no visible effect".to_owned();
         }
@@ -157,7 +185,7 @@ impl Turn {
     }
 
     /// Describes messages with the same content.
-    fn sending(&self, group: &[Quote]) -> String {
+    fn sending(&self, group: &[Quote], is_whole: bool) -> String {
         let Quote {
             content,
             operation,
@@ -181,9 +209,15 @@ impl Turn {
             None => {
                 let receivers = group.iter().map(|sent| {
                     let fate = if sent.is_dropped { " (dropped)" } else { "" };
-                    format!("{}{fate}", sent.peer)
+                    let id = if is_whole {
+                        format!(" #{}", sent.id)
+                    } else {
+                        String::new()
+                    };
+                    format!("{}{id}{fate}", sent.peer)
                 });
-                let receivers = shortened(&Vec::from_iter(receivers).join(", "), MAX_RECEIVERS);
+                let max = if is_whole { usize::MAX } else { MAX_RECEIVERS };
+                let receivers = shortened(&Vec::from_iter(receivers).join(", "), max);
                 format!("sent {content} to {receivers}")
             }
         }

@@ -112,7 +112,10 @@ fn headline(first: &Symptom, symptoms: &[Symptom]) -> String {
 
 /// Says which error the nodes reply with, if they do not wait. Their author would not call them stuck.
 fn refusal(first: &Symptom, symptoms: &[Symptom]) -> Option<String> {
-    let code = first.refusal?;
+    let error = match first.refusal?.code {
+        Some(code) => format!("error {code}"),
+        None => "an error whose code is not a number".to_owned(),
+    };
     let f = &first.last.f;
     let alike = symptoms.iter().filter(|other| {
         (other.refusal, &other.last.f, &other.scope) == (first.refusal, f, &first.scope)
@@ -122,7 +125,7 @@ fn refusal(first: &Symptom, symptoms: &[Symptom]) -> Option<String> {
         _ => String::new(),
     };
     let who = who(alike, ["keeps", "keep"]);
-    Some(format!("{who} answering `{f}`{key} with error {code}"))
+    Some(format!("{who} answering `{f}`{key} with {error}"))
 }
 
 /// Names nodes, with the singular or the plural of a verb.

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::time::Duration;
 
+use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::OpType;
 use glomer_checkers_core::internal::{
     Excerpt, Prominence, ReasonExt, Subject, Topic, counted, error_in_words, listed, shortened,
@@ -14,6 +15,7 @@ use glomer_engine::internal::engine::problem::without_middle;
 use glomer_engine::internal::engine::shortcuts::Shortcuts;
 use glomer_engine::internal::engine::stderr::Panic;
 use glomer_engine::internal::engine::{CALM_LATENCY, readable};
+use glomer_runtime::Error;
 use glomer_runtime::internal::SourceFunction;
 use glomer_runtime::sim::{Crash, Dropped};
 
@@ -22,7 +24,7 @@ use super::states;
 use crate::case::millis;
 use crate::checks::Symptom;
 use crate::checks::answers::Answers;
-use crate::explanation::experiments::{RestartChanges, Stall};
+use crate::explanation::experiments::{Experiments, RestartChanges};
 use crate::explanation::facts::{
     CopiedRequest, Evidence, Fact, Request, StaleRead, Suspect, UnseenError,
 };
@@ -39,10 +41,14 @@ const FRESH_READS: &str = "Without stale reads, the run passes. A node reads the
     new value to any key.";
 
 /// Adds the sentences of a fact to a reason.
-pub(in crate::explanation) fn with_fact(reason: Reason, fact: &Fact<'_>, stall: &Stall) -> Reason {
+pub(in crate::explanation) fn with_fact(
+    reason: Reason,
+    fact: &Fact<'_>,
+    experiments: &Experiments,
+) -> Reason {
     match fact {
-        Fact::Evidence(evidence) => with_evidence(reason, evidence, stall),
-        Fact::Suspect(suspect) => with_suspect(reason, suspect),
+        Fact::Evidence(evidence) => with_evidence(reason, evidence, experiments),
+        Fact::Suspect(suspect) => with_suspect(reason, suspect, experiments),
     }
 }
 
@@ -70,7 +76,7 @@ pub(in crate::explanation) fn with_errors(
     reason
 }
 
-fn with_evidence(mut reason: Reason, evidence: &Evidence<'_>, stall: &Stall) -> Reason {
+fn with_evidence(mut reason: Reason, evidence: &Evidence<'_>, experiments: &Experiments) -> Reason {
     reason.name_nodes(evidence.nodes());
     reason.mark(evidence.marked());
 
@@ -82,6 +88,7 @@ fn with_evidence(mut reason: Reason, evidence: &Evidence<'_>, stall: &Stall) -> 
             crashed(epilogue)
         ),
         Evidence::KillOfAll => "Faults killed all nodes at once.".to_owned(),
+        Evidence::SilentNodes => "The nodes sent each other no message in the whole run, and used no service.".to_owned(),
         Evidence::Shortcuts(taken) => shortcut_advice(*taken),
         Evidence::WorksWhenHealed(answers, latency) => works_when_healed(answers, *latency),
         Evidence::NotRetried => {
@@ -128,7 +135,7 @@ fn with_evidence(mut reason: Reason, evidence: &Evidence<'_>, stall: &Stall) -> 
             format!("At that time, {} replied with an error: {text}.", event.src)
         }
         Evidence::FirstReport(node, time) => format!("The first error of {node} was at {}.", seconds(*time)),
-        Evidence::LastMessages(node, events) => return with_last_messages(reason, node, events),
+        Evidence::LastMessages(node, events) => return with_last_messages(reason, node, events, beside_steps(experiments)),
         Evidence::LastPanic(panic) => last_panic(panic),
         Evidence::StrayLines(lines) => return with_quoted_lines(reason, "Its standard output then had:", lines),
 
@@ -136,7 +143,7 @@ fn with_evidence(mut reason: Reason, evidence: &Evidence<'_>, stall: &Stall) -> 
         Evidence::Loop(found) => format!("{found}."),
         Evidence::LastEvent { message, unanswered, until } => {
             let mut text = last_event(message, *unanswered, *until);
-            let function = stall.handlers.get(&unanswered.unwrap_or(message).sent.id).map(located);
+            let function = experiments.stall.handlers.get(&unanswered.unwrap_or(message).sent.id).map(located);
             text.extend(function.map(|function| format!(" See {function}.")));
             text
         }
@@ -154,12 +161,13 @@ fn with_evidence(mut reason: Reason, evidence: &Evidence<'_>, stall: &Stall) -> 
             return reason.with_messages(|_| (path.sentence.clone(), Vec::new()));
         }
         Evidence::Tries(symptom, last, epilogue) => tries(symptom, last, epilogue),
+        Evidence::UndefinedCode { sent, examined } => undefined_code(sent, examined),
         Evidence::AlsoStuck(others) => {
             let others = others.iter().map(|other| other.node.clone() + &on(&other.scope));
             format!("Also stuck: {}.", Vec::from_iter(others).join(", "))
         }
         Evidence::States(states, nodes) => {
-            let lines = states::lines(states, *nodes).into_iter();
+            let lines = states::lines(states, *nodes, &experiments.turns.always_different).into_iter();
             return lines.fold(reason, |reason, line| reason.conclude(&line));
         }
 
@@ -189,9 +197,25 @@ fn with_evidence(mut reason: Reason, evidence: &Evidence<'_>, stall: &Stall) -> 
     reason.with_subjects(evidence.subjects())
 }
 
-fn with_last_messages(mut reason: Reason, node: &str, events: &[Cow<'_, NetEvent>]) -> Reason {
+/// Returns the prominence of a line that the terminal omits if it lists the steps with their changes.
+fn beside_steps(experiments: &Experiments) -> Prominence {
+    if experiments.turns.is_whole {
+        Prominence::Detail
+    } else {
+        Prominence::Main
+    }
+}
+
+fn with_last_messages(
+    mut reason: Reason,
+    node: &str,
+    events: &[Cow<'_, NetEvent>],
+    prominence: Prominence,
+) -> Reason {
     if !events.is_empty() {
-        reason = reason.conclude(&format!("The last messages to {node}:"));
+        reason = reason
+            .conclude(&format!("The last messages to {node}:"))
+            .ranked(prominence);
     }
     for event in events {
         let fate = match event.kind {
@@ -206,7 +230,8 @@ fn with_last_messages(mut reason: Reason, node: &str, events: &[Cow<'_, NetEvent
         let line = format!("  {time} #{} from {}{fate}: {body}", event.id, event.src);
         reason = reason
             .conclude(&line)
-            .with_subjects([Subject::Ended(event.id, event.time)]);
+            .with_subjects([Subject::Ended(event.id, event.time)])
+            .ranked(prominence);
     }
     reason
 }
@@ -372,7 +397,7 @@ fn crashed(epilogue: &Epilogue) -> &'static str {
     }
 }
 
-fn with_suspect(mut reason: Reason, suspect: &Suspect<'_>) -> Reason {
+fn with_suspect(mut reason: Reason, suspect: &Suspect<'_>, experiments: &Experiments) -> Reason {
     reason.mark(suspect.messages());
     let text = match *suspect {
         Suspect::Crash {
@@ -385,7 +410,7 @@ fn with_suspect(mut reason: Reason, suspect: &Suspect<'_>) -> Reason {
             }
             crash(event)
         }
-        Suspect::Restart(event) => format!("{} It kept only what was on its disk.", crash(event)),
+        Suspect::Restart(event) => crash(event),
         Suspect::RestartChanges(restart) => restart_changes(restart),
         Suspect::LostMemory => {
             "If the killed nodes keep their memory, the run is valid.".to_owned()
@@ -423,9 +448,17 @@ fn with_suspect(mut reason: Reason, suspect: &Suspect<'_>) -> Reason {
             new.sent.id
         ),
     };
+
+    // A smallest run needs many of its races, so one without a fault is often incidental.
+    let prominence = match suspect {
+        Suspect::Restart(_) => beside_steps(experiments),
+        Suspect::Overtaken { old, .. } if !old.is_late => beside_steps(experiments),
+        _ => Prominence::Main,
+    };
     reason
         .conclude(&text)
         .with_subjects(suspect.messages().into_iter().map(Subject::Sent))
+        .ranked(prominence)
 }
 
 fn fate_of_call(request: &Message, reply: Option<&Message>) -> String {
@@ -482,6 +515,24 @@ fn last_event(message: &Message, unanswered: Option<&Message>, until: i64) -> St
         Some(_) if !message.is_dropped() => format!("{text} It {lack}."),
         _ => text,
     }
+}
+
+fn undefined_code(sent: &Edn, examined: &[u32]) -> String {
+    let mut text = format!(
+        "Its reply has the code {}, which the protocol does not define.",
+        shortened(&sent.to_json().to_string(), MAX_BODY)
+    );
+    let named = examined
+        .iter()
+        .map(|code| format!("{code} ({})", Error::received(*code, "").name()));
+    let named: Vec<String> = named.collect();
+    if !named.is_empty() {
+        text += &format!(
+            " If this request fails, the workload needs the number {}.",
+            named.join(" or ")
+        );
+    }
+    text
 }
 
 fn tries(symptom: &Symptom, last: &Request<'_>, epilogue: &Epilogue) -> String {

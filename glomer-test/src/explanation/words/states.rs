@@ -17,11 +17,37 @@ const VALUE: usize = 80;
 const VALUES: usize = 200;
 /// Maximum number of differences shown.
 const MAX_DIFFERENCES: usize = 10;
-/// Drivers record at most this many states, and truncate each after this number of bytes, or later.
-const RECORDED: (usize, usize) = (5, 16 << 10);
+/// Drivers record at most this many states.
+const RECORDED: usize = 5;
 
-/// Returns the lines for the states of a cluster with this number of nodes.
-pub(super) fn lines(states: &[(String, String)], nodes: usize) -> Vec<String> {
+/// Returns the lines for the states of a cluster with this number of nodes. They leave out the `ignored` paths.
+pub(super) fn lines(states: &[(String, String)], nodes: usize, ignored: &[String]) -> Vec<String> {
+    let roles = roles(states).into_iter();
+    let mut lines: Vec<String> = roles
+        .flat_map(|role| compared("State", &role, ignored))
+        .collect();
+    let count = states.len();
+    if count >= RECORDED && count < nodes {
+        lines.push(format!("That covers only {count} of the {nodes} nodes."));
+    }
+    lines
+}
+
+/// Returns the paths at which states of one type differ.
+pub(crate) fn differing_paths(states: &[(String, String)]) -> Vec<String> {
+    let mut paths = Vec::new();
+    for role in roles(states) {
+        let texts: Vec<&str> = role.iter().map(|(_, state)| &**state).collect();
+        paths.extend(
+            differences::between(&texts)
+                .into_iter()
+                .map(|(path, _)| path),
+        );
+    }
+    paths
+}
+
+fn roles(states: &[(String, String)]) -> Vec<Vec<(String, String)>> {
     let mut roles: Vec<Vec<(String, String)>> = Vec::new();
     for state in states {
         let mut earlier = roles.iter_mut();
@@ -30,12 +56,7 @@ pub(super) fn lines(states: &[(String, String)], nodes: usize) -> Vec<String> {
             None => roles.push(vec![state.clone()]),
         }
     }
-    let mut lines = Vec::from_iter(roles.iter().flat_map(|role| compared("State", role)));
-    let count = states.len();
-    if count >= RECORDED.0 && count < nodes {
-        lines.push(format!("That covers only {count} of the {nodes} nodes."));
-    }
-    lines
+    roles
 }
 
 /// Returns the name with which `Debug` begins a struct or a variant. Numbers, collections and JSON have none.
@@ -61,7 +82,7 @@ fn brief(state: &str) -> String {
 
 /// Returns lines with short states whole, and of long ones the first, and where they differ. `noun` is the
 /// word for a state, with a capital.
-pub(crate) fn compared(noun: &str, states: &[(String, String)]) -> Vec<String> {
+pub(crate) fn compared(noun: &str, states: &[(String, String)], ignored: &[String]) -> Vec<String> {
     let texts: Vec<&str> = states.iter().map(|(_, state)| &**state).collect();
     let longest = texts.iter().map(|text| text.chars().count()).max();
     let shown = if longest > Some(WHOLE) {
@@ -76,18 +97,23 @@ pub(crate) fn compared(noun: &str, states: &[(String, String)]) -> Vec<String> {
     if longest <= Some(OBVIOUS) || states.len() < 2 {
         return lines;
     }
-    let differing = differences::between(&texts);
+    let mut differing = differences::between(&texts);
     let noun = noun.to_lowercase();
-    let part = if texts.iter().any(|text| text.len() >= RECORDED.1) {
-        format!(" in their first {} KiB", RECORDED.1 >> 10)
-    } else {
-        String::new()
+    // The clock protocol marks a truncated state in this way.
+    let part = match texts.iter().find(|text| text.ends_with('…')) {
+        Some(text) => format!(" in their first {} KiB", text.len() >> 10),
+        None => String::new(),
     };
     if differing.is_empty() {
         let nodes = counted(states.len(), "node");
         lines.push(format!("The {noun}s of {nodes} are equal{part}."));
         return lines;
     }
+    differing.retain(|(path, _)| !ignored.contains(path));
+    if differing.is_empty() {
+        return lines;
+    }
+
     lines.push(format!("The {noun}s differ{part}:"));
     for (path, values) in differing.iter().take(MAX_DIFFERENCES) {
         let mut groups: Vec<(Vec<&str>, &str)> = Vec::new();
@@ -119,7 +145,7 @@ mod tests {
         let named: Vec<_> = named
             .map(|(n, state)| (format!("n{n}"), (*state).to_owned()))
             .collect();
-        super::lines(&named, 8)
+        super::lines(&named, 8, &[])
     }
 
     #[test]
@@ -169,7 +195,11 @@ mod tests {
             lines(&[&one, &other])[2],
             format!("  …{start}1… at n0; …{start}2… at n1")
         );
-        assert_eq!(lines(&[&one, &one])[1], "The states of 2 nodes are equal.");
+        let whole = format!("Node([{long}])");
+        assert_eq!(
+            lines(&[&whole, &whole])[1],
+            "The states of 2 nodes are equal."
+        );
         assert_eq!(lines(&["Node({5})", "Node({})"]).len(), 2);
     }
 }

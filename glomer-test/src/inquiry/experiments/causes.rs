@@ -11,7 +11,6 @@ use glomer_engine::faults::{ChangedFate, MessageChange};
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::{Experiment, MessageOnLink};
 
-use super::has_restart;
 use crate::explanation::Explanation;
 use crate::explanation::collect::suspects::suspects;
 use crate::explanation::draft::Focus;
@@ -178,4 +177,9 @@ fn passes(
         let passes = tried.ending() <= worst;
         (!passes || keeps_results(trial, &tried)).then_some(passes)
     }))
+}
+
+fn has_restart(run: &Run) -> bool {
+    let mut faults = run.journal.faults().iter();
+    faults.any(|fault| run.schedule.nodes.iter().any(|node| fault.killed(node)))
 }

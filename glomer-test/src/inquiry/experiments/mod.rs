@@ -11,7 +11,6 @@ pub(super) mod what_if;
 use std::io;
 
 use glomer_checkers_core::verdict::Validity;
-use glomer_engine::internal::drivers::run::Run;
 
 use self::causes::causes;
 use self::logged::logged;
@@ -23,7 +22,6 @@ use super::budget::Budget;
 use super::limits::{Limits, USUAL_LIMIT};
 use super::{Inquiry, Lab};
 use crate::explanation::experiments::Experiments;
-use crate::explanation::turns::Turns;
 use crate::judge::Trial;
 
 /// Returns whether the user would notice the experiments on a run.
@@ -83,12 +81,14 @@ pub(super) fn run(inquiry: &mut Inquiry, is_minimal: bool, budget: &mut Budget<'
         stall: stall.unwrap_or_default(),
         causes,
         logged,
-        turns: Turns::default(),
+        ..Experiments::default()
     };
 
     // The turns need the trails, and the messages of the confirmed causes.
-    let turns = turns(inquiry, is_minimal, replayed, budget);
-    inquiry.experiments.turns = or_default(turns, &mut error).unwrap_or_default();
+    if let Some((turns, all)) = or_default(turns(inquiry, replayed, budget), &mut error) {
+        inquiry.experiments.turns = turns;
+        inquiry.experiments.all_turns = all.into();
+    }
     inquiry.warnings.extend(error.map(|error| {
         format!("the run could not be repeated, so its explanation may lack a cause: {error}")
     }));
@@ -99,9 +99,4 @@ fn or_default<T: Default>(result: io::Result<T>, first_error: &mut Option<io::Er
         first_error.get_or_insert(error);
         T::default()
     })
-}
-
-fn has_restart(run: &Run) -> bool {
-    let mut faults = run.journal.faults().iter();
-    faults.any(|fault| run.schedule.nodes.iter().any(|node| fault.killed(node)))
 }

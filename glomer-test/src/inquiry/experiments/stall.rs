@@ -4,9 +4,6 @@ use std::io;
 
 use glomer_engine::internal::Follow;
 use glomer_engine::internal::drivers::run::Run;
-use glomer_engine::internal::engine::sightings::BEFORE_START;
-use glomer_engine::workloads::Markers;
-use glomer_runtime::internal::WHOLE_STATE;
 
 use super::trail::replay;
 use crate::checks::finding::Finding;
@@ -29,11 +26,8 @@ pub(super) fn stall(
     let events = trial.run.journal.all();
     let named = events.filter(|event| messages.contains(&event.id));
     let follow = Follow {
-        markers: Markers::default(),
-        unmarked: Vec::new(),
-        wanted: vec![WHOLE_STATE],
-        during: BEFORE_START..=i64::MAX,
         closely: named.map(|event| event.time..=event.time).collect(),
+        ..Follow::states()
     };
     let replayed = replay(trial, &follow, budget)?;
     Ok(replayed.map(|run| (Stall::new(&run, &symptom.node, &messages), run)))

@@ -55,9 +55,9 @@ pub(in crate::inquiry) fn saving_change(
 
 /// Returns the changes that may make a failing run valid, the most likely first.
 ///
-/// The loss of almost any message shifts what follows, and so hides a rare failure. So a message
-/// must concern the failure: it carried the missing value, it led to a subject of the reason, or a
-/// fault affected it after the first cited operation began, at a node that the reason names.
+/// Each delivers a dropped message, and so undoes a fault. In a smallest run, the loss of almost any message would
+/// hide the failure. The message must concern the failure: it carried the missing value, it led to a subject of the
+/// reason, or it was dropped after the first cited operation began, at a node that the reason names.
 fn candidates(trial: &Trial, why: Option<&Reason>) -> Vec<SavingChange> {
     let run = &trial.run;
     // Each message takes about 1 kB here.
@@ -79,41 +79,24 @@ fn candidates(trial: &Trial, why: Option<&Reason>) -> Vec<SavingChange> {
 
     let mut subjects = trace.indices(&why.map(Reason::named_messages).unwrap_or_default());
     subjects.extend(trace.for_operations(cited));
-    let mut leading = trace.causes(&subjects);
-    leading.extend(subjects);
     let mut related = trace.with_consequences(&trace.select(|message| {
         message
             .operation
             .is_some_and(|index| cited.is_empty() || cited.contains(&index))
     }));
     related.extend(trace.indices(why.map(Reason::messages).unwrap_or_default()));
-    related.extend(&leading);
+    related.extend(trace.causes(&subjects));
+    related.extend(subjects);
 
     let is_near = |message: &Message| {
         let is_named = |node: &String| *node == *message.sent.src || *node == *message.sent.dest;
         Some(message.last_time()) >= begin && (nodes.is_empty() || nodes.iter().any(is_named))
     };
-    let ranked = trace
-        .messages
-        .iter()
-        .enumerate()
-        .filter_map(|(index, message)| {
-            let rank = match (message.is_affected(), related.contains(&index)) {
-                _ if message.relevance == Relevance::OffTopic => return None,
-                // Nothing shows which of the operations of such a run the failure is about.
-                _ if cited.is_empty() && !message.is_dropped() && !leading.contains(&index) => {
-                    return None;
-                }
-                (true, true) => 0,
-                (true, false) if is_near(message) => 1,
-                (false, true) if leading.contains(&index) => 2,
-                _ => return None,
-            };
-            Some((rank, !message.is_dropped(), Reverse(index)))
-        });
-    let mut ranked: Vec<_> = ranked.collect();
-    ranked.sort_unstable();
-    let mut changes = changes(run, &trace, ranked.into_iter().map(|(.., index)| index.0));
+    let mut dropped =
+        trace.select(|message| message.is_dropped() && message.relevance != Relevance::OffTopic);
+    dropped.retain(|index| related.contains(index) || is_near(&trace.messages[*index]));
+    dropped.sort_by_key(|index| (!related.contains(index), Reverse(*index)));
+    let mut changes = changes(run, &trace, dropped.into_iter());
     changes.truncate(MAX_TRIED);
     changes
 }

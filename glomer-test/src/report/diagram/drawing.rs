@@ -52,11 +52,7 @@ pub(super) enum What {
 impl Diagram<'_> {
     /// Draws these messages and faults. Returns no text if there is nothing to draw.
     pub(super) fn drawing(&self, shown: &BTreeSet<usize>, faults: &[&FaultPeriod]) -> String {
-        let mut rows = if self.is_brief {
-            Vec::new()
-        } else {
-            self.other_rows(shown)
-        };
+        let mut rows = self.other_rows(shown);
         for index in shown {
             let message = &self.trace.messages[*index];
             let row = |time, order: usize, what| Row {
@@ -81,14 +77,7 @@ impl Diagram<'_> {
             return String::new();
         };
         // In a small run, a fault after the last message may be the cause, too.
-        let of_faults = if self.is_brief {
-            self.fault_periods(
-                faults,
-                rows.iter().map(|row| row.time).min().unwrap_or(last),
-            )
-        } else {
-            self.fault_rows(faults, shown)
-        };
+        let of_faults = self.fault_rows(faults, shown);
         rows.extend(
             of_faults
                 .into_iter()
@@ -114,11 +103,7 @@ impl Diagram<'_> {
             "seconds",
             heading.join(&format!("\n{:TIMES$}", ""))
         );
-        let repetitions = if self.is_brief {
-            HashMap::new()
-        } else {
-            self.repetitions(shown)
-        };
+        let repetitions = self.repetitions(shown);
         for row in &rows {
             let (cells, text) = self.row(&row.what, &lanes, room, shown, &repetitions);
             let mut start = match row.time {
@@ -345,12 +330,7 @@ impl Diagram<'_> {
                 } else {
                     None
                 };
-                let probe = if self.is_brief {
-                    self.probe(message.sent.time)
-                } else {
-                    ""
-                };
-                let operation = operation.map(|index| format!("operation {index}{probe}: "));
+                let operation = operation.map(|index| format!("operation {index}: "));
                 let content = self.truncate(&words::content(message), BODY);
                 let text = format!(
                     "{} {}{content}",
@@ -381,8 +361,8 @@ impl Diagram<'_> {
                     let _ = write!(fate, " (and {count} like it until {})", seconds(*until));
                 }
                 let with_ids = format!("{text}{}{fate}", words::ids(message));
-                let shows_ids = self.is_whole
-                    || !self.is_brief && !message.involves_client() && columns(&with_ids) <= room;
+                let shows_ids =
+                    self.is_whole || !message.involves_client() && columns(&with_ids) <= room;
                 (cells, if shows_ids { with_ids } else { text + &fate })
             }
             What::Ended(index, end, before) => {
@@ -478,28 +458,6 @@ impl Diagram<'_> {
             }
         }
         rows
-    }
-
-    /// Returns one row for each fault that lasted until this time or longer.
-    fn fault_periods(&self, faults: &[&FaultPeriod], since: i64) -> Vec<Row> {
-        let lasting = faults
-            .iter()
-            .filter(|fault| fault.stop.is_none_or(|stop| stop >= since));
-        let rows = lasting.map(|fault| {
-            let until = fault.stop.map(|stop| format!(" until {}", seconds(stop)));
-            let effect = words::changes(&fault.changes).map(|effect| self.truncate(&effect, BODY));
-            let text = format!(
-                "== {}{} ==",
-                effect.as_ref().unwrap_or(&fault.kind),
-                until.unwrap_or_default()
-            );
-            Row {
-                time: fault.start,
-                order: 0,
-                what: What::Note(text),
-            }
-        });
-        rows.collect()
     }
 
     /// Returns the rows at which faults begin and end.

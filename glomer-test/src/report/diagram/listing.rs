@@ -16,10 +16,6 @@ const VALUE: usize = 70;
 impl Diagram<'_> {
     /// Returns a line for each operation that the text has, in the order of their start.
     pub(super) fn listing(&self) -> String {
-        // A trail has the operations.
-        if self.is_brief {
-            return String::new();
-        }
         let operations = self.operations();
         let unlisted = self.unlisted(&operations);
         if operations.is_empty() {
@@ -101,7 +97,7 @@ impl Diagram<'_> {
     }
 
     /// Marks an operation that began at this time if it is a probe. The size of a smallest run does not count these.
-    pub(super) fn probe(&self, time: i64) -> &'static str {
+    fn probe(&self, time: i64) -> &'static str {
         let epilogue = &self.report.run.epilogue;
         if epilogue.has_probed && epilogue.cut < Some(time) {
             " (probe)"

@@ -22,7 +22,7 @@ use self::selection::Selection;
 use crate::explanation::index::slice::Slice;
 use crate::explanation::index::{MAX_EVENTS, is_small};
 use crate::explanation::text::seconds;
-use crate::explanation::trail::{Row, Sight};
+use crate::explanation::trail::Row;
 use crate::report::Report;
 use crate::report::blocks::Blocks;
 use crate::trace::Trace;
@@ -49,8 +49,6 @@ pub struct Diagram<'a> {
     /// Number of columns of the terminal.
     width: usize,
     is_whole: bool,
-    /// Whether the diagram only adds the messages to a trail that follows it.
-    is_brief: bool,
 }
 
 impl<'a> Diagram<'a> {
@@ -104,21 +102,7 @@ impl<'a> Diagram<'a> {
             faults,
             width,
             is_whole,
-            is_brief: false,
         }
-    }
-
-    /// Returns the text for a failure in the terminal.
-    ///
-    /// If a trail shows the states, the drawing has only the subjects of the first reason, the messages of the trail's
-    /// turns, and the faults between them. Otherwise, the text is that of [`in_lines`](Diagram::in_lines).
-    pub(crate) fn for_screen(mut self, lines: usize, way_to_all: &Blocks) -> Blocks {
-        let trail = self.report.results.why.trails.first();
-        if trail.is_none_or(|trail| trail.sight == Sight::Messages) {
-            return self.in_lines(lines, way_to_all);
-        }
-        self.is_brief = true;
-        self.text_with_note(&selection::for_trails(&self), way_to_all)
     }
 
     /// Returns the text with the subjects of the first reason, the messages that faults affected,
@@ -251,13 +235,7 @@ impl<'a> Diagram<'a> {
             _ => format!(", {affected} of them dropped, copied or late"),
         };
         let count = counted(all, "message");
-        let kinds = format!(" ({}){affected}", counts.join(", "));
-        (all > 0).then(|| {
-            format!(
-                "Left out: {count}{}.",
-                if self.is_brief { "" } else { &kinds }
-            )
-        })
+        (all > 0).then(|| format!("Left out: {count} ({}){affected}.", counts.join(", ")))
     }
 
     /// Returns the faults, or those nearest to these messages if the run has many.

@@ -84,13 +84,7 @@ impl Diagram<'_> {
         }
         for trail in &self.report.results.why.trails {
             let mut previous = (i64::MIN, 0);
-            let changes = trail.rows.iter().filter(|row| {
-                if self.is_brief {
-                    row.event.is_loss()
-                } else {
-                    row.event.is_change()
-                }
-            });
+            let changes = trail.rows.iter().filter(|row| row.event.is_change());
             let mut turns =
                 Vec::from_iter(changes.flat_map(|row| row.turns().map(move |turn| (row, turn))));
             turns.sort_by_key(|(_, turn)| turn.time);

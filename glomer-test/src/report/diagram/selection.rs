@@ -11,7 +11,7 @@ use glomer_checkers_core::verdict::Reason;
 
 use super::{Diagram, words};
 use crate::explanation::index::slice::Slice;
-use crate::explanation::trail::{Event, Trail};
+use crate::explanation::trail::Event;
 use crate::trace::{Message, Trace};
 
 /// Maximum number of messages that faults affected, and that the chains between the subjects have.
@@ -198,28 +198,6 @@ fn named(diagram: &Diagram<'_>) -> Vec<usize> {
             .map(|change| change.2),
     );
     named
-}
-
-/// Returns the named messages, those of the turns in the trails' main rows, and the last requests of the cited
-/// operations that timed out. A row with a reply says all about its request.
-pub(super) fn for_trails(diagram: &Diagram<'_>) -> BTreeSet<usize> {
-    let trace = &diagram.trace;
-    let trails = diagram.report.results.why.trails.iter();
-    let turns = trails.flat_map(Trail::main_rows).filter_map(|row| {
-        let index = trace.index(row.message()?)?;
-        let is_reply = matches!(row.event, Event::Replied { .. });
-        (!is_reply || !trace.messages[index].involves_client()).then_some(index)
-    });
-    let cited = diagram.why().map(Reason::operations).unwrap_or_default();
-    let of_cited = trace.with_consequences(&trace.for_operations(cited));
-    let timed_out = of_cited
-        .into_iter()
-        .rev()
-        .filter(|index| trace.messages[*index].timeout.is_some());
-    turns
-        .chain(named(diagram))
-        .chain(timed_out.take(MAX_AFFECTED))
-        .collect()
 }
 
 /// The messages that caused the turns of the trails.

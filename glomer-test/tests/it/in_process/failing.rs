@@ -18,7 +18,7 @@ use serde_json::Value;
 
 const PRIMARY: &str = "n0";
 
-#[derive(Default)]
+#[derive(Debug, Default)]
 struct Jobs {
     done: BTreeSet<u64>,
 }
@@ -191,7 +191,7 @@ fn a_failure_ends_with_its_explanation_and_a_command_that_repeats_it() {
     let lost = " done job=";
     assert!(explained.contains(lost), "{text}");
     assert!(explained.contains(" (dropped)"), "{text}");
-    assert!(!explained.contains(" beat"), "{text}");
+    assert_eq!(explained.matches(": sent beat ").count(), 1, "{text}");
     let (_, last) = explained.rsplit_once("\nWhy: job ").unwrap();
     let last: Vec<&str> = last.lines().collect();
     assert!(last[2].ends_with(" arrives, the run passes."), "{text}");

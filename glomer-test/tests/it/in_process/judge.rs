@@ -57,7 +57,7 @@ fn an_empty_line_in_the_message_of_a_check_hides_no_messages_and_states() {
     let parts = [
         "\nWhy: the door is open (an invariant at ",
         "\n  Close it.\n",
-        "\n  The last messages to n",
+        " had just handled the timer ",
         ": Door { is_open: true }\n",
     ];
     assert_has(&failure(test.run::<Door>()), &parts);
@@ -73,10 +73,9 @@ fn an_invariant_holds_between_two_timers_of_the_same_moment() {
     let parts = [
         "\nWhy: the door is open (an invariant at ",
         r#" had just handled the timer {"type":"open"} (handler `open` at "#,
-        "\n  The last messages to n",
         ": Door { is_open: true }\n",
-        "○",
-        " breaks an invariant\n",
+        "open (timer)",
+        " broke an invariant\n",
         "\nSettings: latency ",
     ];
     assert_has(&text, &parts);
@@ -409,7 +408,7 @@ fn a_failure_fits_one_screen() {
         "{text}"
     );
     for (tests, part) in [
-        (flood().run::<Flood>(), " (dropped)"),
+        (flood().run::<Flood>(), "dropped by a partition"),
         // Each malformed reply causes a warning.
         (
             lin_kv().seeds([0]).shrink(secs(0)).run::<Flood>(),
@@ -419,7 +418,8 @@ fn a_failure_fits_one_screen() {
         let text = failure(tests);
         assert_has(&text, &[part, "\nWhy: ", "\nTo repeat this run: "]);
         let end = &text[text.rfind("\nWhy").unwrap() + 1..];
-        assert!(rows(end) <= 24 && !text.contains(":valid?"), "{text}");
+        // Three of its lines have a long path of this test.
+        assert!(rows(end) <= 26 && !text.contains(":valid?"), "{text}");
     }
 }
 
@@ -631,9 +631,9 @@ fn a_panic_before_the_first_operation_is_the_reason() {
 }
 
 #[test]
-fn a_diagram_starts_with_the_first_operation() {
+fn the_steps_start_with_the_first_operation() {
     let text = failure(echo_test().always(is_closed).run::<Door>());
-    let (_, diagram) = text.split_once("     seconds ").expect(&text);
-    assert_has(diagram, &["operation 0: echo"]);
-    assert!(!diagram.contains("init_ok"), "{text}");
+    let (_, steps) = text.split_once("What the nodes did:\n").expect(&text);
+    assert_has(steps.lines().next().unwrap(), &["(operation 0)"]);
+    assert!(!steps.contains("init_ok"), "{text}");
 }

@@ -97,7 +97,7 @@ fn two_transactions_that_each_win_one_key_are_invalid() {
         assert_eq!(why.is_some(), design == Design::StampedKeys, "{tests}");
         assert!(
             why.as_ref()
-                .is_none_or(|why| why.contains("G0") && why.matches("(operation ").count() == 2),
+                .is_none_or(|why| why.contains("G0") && why.matches("the final value ").count() == 2),
             "{why:?}"
         );
     }

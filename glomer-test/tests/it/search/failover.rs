@@ -80,7 +80,7 @@ mod leader {
             "Why: the cluster cannot do without n0: n1 and n2 are stuck",
             "n0 could send to its peers, but received nothing from them",
             "the consent #",
-            "== failover begins: n0 drops messages from n1 and n2 ==",
+            " s: n0 drops messages from n1 and n2\n",
             "n1 served again. The states below are from after that.",
         ] {
             assert!(text.contains(part), "{part}\n{text}");

@@ -233,7 +233,7 @@ fn a_replay_loses_power_only_if_its_schedule_did_or_kills_all_nodes() {
     for part in [
         "→ 0 operations, 0 faults, a kill of all nodes",
         "kill-of-all-nodes until",
-        "(probe)",
+        "n0 restarted without it",
         "n0 killed",
     ] {
         assert!(text.contains(part), "{part}\n{text}");

@@ -136,11 +136,13 @@ fn wrong_client_nodes_are_refused() {
 #[derive(Debug)]
 struct Counter {
     name_that_makes_the_state_long_enough_to_compare: String,
+    is_fragile: bool,
     is_broken: bool,
 }
 
 #[handler("count", reply = "count")]
-fn count(counter: &Counter) -> Result<u64, Error> {
+fn count(counter: &mut Counter) -> Result<u64, Error> {
+    counter.is_broken = counter.is_fragile;
     if counter.is_broken {
         return Err(Error::temporarily_unavailable("broken"));
     }
@@ -208,7 +210,7 @@ impl Model for Counts {
 }
 
 /// Runs more nodes than a run records states of.
-fn with_counters(test: Test, is_broken: bool) -> Tests {
+fn with_counters(test: Test, is_fragile: bool) -> Tests {
     test.nodes(8)
         .shrink(secs(0))
         .run_programs(|node| match node {
@@ -216,7 +218,8 @@ fn with_counters(test: Test, is_broken: bool) -> Tests {
             1..6 => Program::of::<Front>(),
             _ => Program::with(move |init| Counter {
                 name_that_makes_the_state_long_enough_to_compare: init.node_id.clone(),
-                is_broken: is_broken && node == 7,
+                is_fragile: is_fragile && node == 7,
+                is_broken: false,
             }),
         })
 }

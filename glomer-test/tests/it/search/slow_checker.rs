@@ -69,8 +69,8 @@ fn a_panic_shrinks_without_the_checker() {
     let workload = Pokes::default();
     let tests = test(&workload).run::<Fragile>();
     assert_eq!(operations(&tests), Some(4));
-    // The whole run, its repetition, the smallest run, and the replay for its turns.
-    assert_eq!(workload.checks.load(Ordering::Relaxed), 4);
+    // The whole run, its repetition, the smallest run, and the replays for the steps of both runs.
+    assert_eq!(workload.checks.load(Ordering::Relaxed), 5);
 }
 
 mod slow {

@@ -9,6 +9,7 @@ use glomer_test::internal::report::Report;
 use glomer_test::internal::report::blocks::Blocks;
 use glomer_test::internal::report::failure::{self, Layout};
 use glomer_test::internal::stored::folder::SMALLEST;
+use glomer_test::internal::stored::steps;
 
 use super::job::Job;
 use crate::command::explain;
@@ -57,6 +58,7 @@ impl Job<'_> {
             width: width(),
         };
         let mut text = layout.blocks();
+        text.extend(steps::pointer(&shown_dir));
         text.push(format!(
             "Report: {}",
             shown_dir.join("index.html").display()

@@ -160,10 +160,7 @@ fn a_node_that_never_writes_gets_no_hint() {
         ..Ids::default()
     }));
     assert!(!text.contains(HINT) && !text.contains("lost its"));
-    assert_in_order(
-        &text,
-        &["Why: ", "n0 was killed. It kept only what was on its disk."],
-    );
+    assert_in_order(&text, &["Why: ", "n0 was killed."]);
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! "If this message is lost, the run passes" is true of the stored run, and does not merely hide the failure.
+//! "If this message arrives, the run passes" is true of the stored run, and does not merely hide the failure.
 
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Latency, Program, ms, secs};
@@ -7,7 +7,7 @@ use serde_json::json;
 
 use super::replay;
 
-/// What changes if the peer's `ping_ok` gets lost.
+/// What changes if the `ping` to the peer arrives.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Effect {
     /// The node keeps the value.
@@ -25,7 +25,7 @@ enum Effect {
 struct Register {
     effect: Effect,
     value: Option<u64>,
-    has_answer: bool,
+    is_alone: bool,
     has_other_key: bool,
 }
 
@@ -41,12 +41,12 @@ async fn write(node: &Shared<Register>, cx: &Context, key: u64, value: u64) {
     let Some(peer) = cx.peers().next() else {
         return;
     };
-    let has_answer = cx.rpc(peer, Ping {}).timeout(ms(100)).await.is_ok();
+    let is_alone = cx.rpc(peer, Ping {}).timeout(ms(100)).await.is_err();
     let is_slow = node.with(|node| {
-        node.has_answer = has_answer;
+        node.is_alone = is_alone;
         match node.effect {
-            Effect::DelaysWrite => !has_answer,
-            Effect::HastensRead => has_answer && !node.has_other_key,
+            Effect::DelaysWrite => !is_alone,
+            Effect::HastensRead => is_alone && !node.has_other_key,
             Effect::Cures | Effect::SilencesRead => false,
         }
     });
@@ -58,10 +58,10 @@ async fn write(node: &Shared<Register>, cx: &Context, key: u64, value: u64) {
 #[handler("read", reply = "value")]
 fn read(node: &Register, cx: &Context) -> Result<u64, Error> {
     let forgets = match node.effect {
-        Effect::SilencesRead if !node.has_answer => {
-            return Err(Error::temporarily_unavailable("alone"));
+        Effect::SilencesRead if !node.is_alone => {
+            return Err(Error::temporarily_unavailable("busy"));
         }
-        Effect::Cures | Effect::SilencesRead => node.has_answer,
+        Effect::Cures | Effect::SilencesRead => node.is_alone,
         Effect::DelaysWrite => true,
         Effect::HastensRead => node.has_other_key || cx.now() > ms(1_700),
     };
@@ -79,12 +79,13 @@ fn has_remedy(effect: Effect) -> bool {
         {"thread": reader, "at": 1.5, "f": "read", "value": "[0 nil]"},
     ]);
     let test = Test::new(workloads::LinKv::default()).latency(Latency::constant(ms(10)));
-    let test = replay(test.probes(false), "lin-kv", operations, json!([])).shrink(secs(5));
+    let loss = json!([{"fault": "loss", "value": "nil", "begin": 0.9, "end": 1.4, "effects": [{"loss": 1.0}]}]);
+    let test = replay(test.probes(false), "lin-kv", operations, loss).shrink(secs(5));
     let tests = test.run_programs(|_| {
         Program::with(move |_| Register {
             effect,
             value: None,
-            has_answer: false,
+            is_alone: false,
             has_other_key: false,
         })
     });

@@ -42,6 +42,7 @@ fn the_search_and_the_regression_test_fail_as_shown_until_the_fix() {
                             printed = reader.output(command, code);
                             codes.push(code);
                         }
+                        ["glomer", "explain", ..] => printed = reader.output(command, 0),
                         _ => reader.expect(command, 0),
                     }
                 }

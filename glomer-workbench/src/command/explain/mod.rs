@@ -1,5 +1,7 @@
 //! `glomer explain`: explains a stored run again, even one from another version or machine.
 
+mod steps;
+
 use std::fs::{self, Permissions};
 use std::io::{self, ErrorKind};
 use std::os::unix::fs::PermissionsExt;
@@ -12,6 +14,7 @@ use glomer_test::internal::judge::Ending;
 use glomer_test::internal::report::blocks::Blocks;
 use glomer_test::internal::report::diagram::Diagram;
 use glomer_test::internal::stored::folder::{self, SCHEDULE, SMALLEST};
+use glomer_test::internal::stored::steps::DATA as STEPS;
 
 use crate::command::stored::page::PageOf;
 use crate::command::stored::{self, StoredRun, has_related};
@@ -42,13 +45,29 @@ pub struct Args {
     #[arg(short, long, value_name = "NAME")]
     pub workload: Option<String>,
 
-    /// Print the results as JSON
+    /// Print the results as JSON, or with --steps, each step as a line of JSON
     #[arg(long)]
     pub json: bool,
 
     /// Print all operations, faults and messages, not only those that explain the failure
     #[arg(long, conflicts_with = "json")]
     pub all: bool,
+
+    /// Print only the steps of the nodes, each with all its changes, messages and log lines
+    #[arg(long, conflicts_with_all = ["all", "workload"])]
+    pub steps: bool,
+
+    /// Print only the steps of this node
+    #[arg(long, value_name = "NAME", requires = "steps")]
+    pub node: Option<String>,
+
+    /// Print only the steps that changed this field or a part of it, such as machine.seq or orders
+    #[arg(long, value_name = "PATH", requires = "steps")]
+    pub field: Option<String>,
+
+    /// Print only the steps of this function, and of the tasks that it spawned
+    #[arg(long, value_name = "NAME", requires = "steps")]
+    pub handler: Option<String>,
 }
 
 /// Checks a stored run, prints its results with their explanation, and writes its page.
@@ -56,6 +75,9 @@ pub struct Args {
 /// # Errors
 /// If a file of the run cannot be read.
 pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
+    if args.steps {
+        return steps::print(args).map(|()| ExitCode::SUCCESS);
+    }
     let (run, page) = read(&args.dir, args.workload.as_deref(), workloads)?;
     let report = run.report;
     let ending = report.ending();
@@ -86,6 +108,12 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
                 .trim_start_matches('\n')
                 .into(),
         )?;
+        if args.dir.join(STEPS).exists() {
+            print_paragraph(Blocks::command(
+                "To see all steps:",
+                command(&args.dir, &["--steps"]),
+            ))?;
+        }
         paint.print_why(why.brief())?;
         for trail in &why.trails {
             paint.print_why(trail.to_string())?;
