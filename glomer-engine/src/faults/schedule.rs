@@ -185,12 +185,11 @@ impl TestCheck {
 }
 
 impl Schedule {
-    /// Changes the fate of one message, in place of an earlier change to it.
+    /// Changes the fate of one message, in place of an earlier change to it. A delay keeps an earlier delivery.
     #[must_use]
     pub fn with_message(mut self, change: &MessageChange) -> Schedule {
-        self.message_changes.retain(|other| {
-            (&other.from, &other.to, other.number) != (&change.from, &change.to, change.number)
-        });
+        self.message_changes
+            .retain(|earlier| !earlier.conflicts_with(change));
         self.message_changes.push(change.clone());
         self
     }

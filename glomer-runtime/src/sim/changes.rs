@@ -90,6 +90,17 @@ impl MessageChange {
         }
     }
 
+    /// Returns whether a run can have only one of this change and a later one. A message has one change, but a
+    /// delivered message can also be late.
+    #[doc(hidden)]
+    pub fn conflicts_with(&self, later: &MessageChange) -> bool {
+        let is_same_message =
+            (&self.from, &self.to, self.number) == (&later.from, &later.to, later.number);
+        let adds_delay =
+            self.fate == ChangedFate::Deliver && matches!(later.fate, ChangedFate::Delay(_));
+        is_same_message && !adds_delay
+    }
+
     /// Returns the changes in the environment variable `GLOMER_WHAT_IF`, for a test with these nodes.
     /// Warns if there are any, because a forgotten variable may let a failing test pass.
     ///
@@ -173,8 +184,8 @@ impl FromStr for MessageChange {
 pub(super) struct Changes<T> {
     /// Each change, and the number of messages that its link has carried.
     all: Vec<(MessageChange, u64)>,
-    /// Messages in flight that have another fate, with the change that asks for it.
-    in_flight: BTreeMap<MessageId, (ChangedFate, Option<MessageChange>)>,
+    /// Messages in flight that have other fates, each with the change that asks for it.
+    in_flight: BTreeMap<MessageId, Vec<(ChangedFate, Option<MessageChange>)>>,
     delayed: BTreeMap<(Duration, MessageId), Passage<T>>,
     /// The changes whose messages were lost all the same.
     futile: Vec<MessageChange>,
@@ -200,14 +211,17 @@ impl<T> Changes<T> {
         self.all.is_empty()
     }
 
-    /// Counts a message on its link, and notes whether it has a change. The first change counts.
+    /// Counts a message on its link, and notes its changes. Of two that conflict, the first counts.
     pub(super) fn count(&mut self, id: MessageId, from: &str, to: &str) {
         for (change, sent) in &mut self.all {
             if change.from == from && change.to == to {
                 *sent += 1;
                 if change.number == *sent {
-                    let fate = (change.fate, Some(change.clone()));
-                    self.in_flight.entry(id).or_insert(fate);
+                    let fates = self.in_flight.entry(id).or_default();
+                    let mut earlier = fates.iter().flat_map(|(_, earlier)| earlier);
+                    if !earlier.any(|earlier| earlier.conflicts_with(change)) {
+                        fates.push((change.fate, Some(change.clone())));
+                    }
                 }
             }
         }
@@ -215,7 +229,8 @@ impl<T> Changes<T> {
 
     /// Lets a message in flight arrive, whatever its change.
     pub(super) fn deliver(&mut self, id: MessageId) {
-        self.in_flight.insert(id, (ChangedFate::Deliver, None));
+        self.in_flight
+            .insert(id, vec![(ChangedFate::Deliver, None)]);
     }
 
     /// Describes the changes that have no effect.
@@ -235,9 +250,10 @@ impl<T> Changes<T> {
                     "{change} has no effect, since that message is lost anyway"
                 ));
             }
-            let (first, _) = self.all.iter().find(|(change, _)| {
-                (&change.from, &change.to, &change.number) == (from, to, number)
-            })?;
+            let (first, _) = self
+                .all
+                .iter()
+                .find(|(first, _)| first.conflicts_with(change))?;
             (first != change).then(|| {
                 format!(
                     "{change} has no effect, since the run already has {first}; remove one of them"
@@ -260,15 +276,14 @@ impl<T> Changes<T> {
         mut passage: Passage<T>,
         mut earliest: Option<Duration>,
     ) -> Option<Passage<T>> {
-        match self.in_flight.remove(&passage.id) {
-            None => {}
-            Some((fate, change)) => match (fate, passage.fate) {
+        for (fate, change) in self.in_flight.remove(&passage.id).unwrap_or_default() {
+            match (fate, passage.fate) {
                 (ChangedFate::Drop, _) => passage.fate = Fate::Dropped(Dropped::Loss),
                 (ChangedFate::Deliver, Fate::Dropped(Dropped::Down))
                 | (ChangedFate::Delay(_), Fate::Dropped(_)) => self.futile.extend(change),
                 (ChangedFate::Deliver, _) => passage.fate = Fate::Delivered,
                 (ChangedFate::Delay(by), _) => earliest = earliest.max(Some(now + by)),
-            },
+            }
         }
         let Some(due) = earliest else {
             return Some(passage);

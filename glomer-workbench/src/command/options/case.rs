@@ -431,7 +431,7 @@ impl CaseOptions {
             tolerate_panics: self.tolerate_panics,
             consistency_models: self.consistency_models.clone(),
             availability: self.availability,
-            // A later change to a message replaces an earlier one.
+            // A later change to a message may replace an earlier one.
             what_if: (self.what_if.iter())
                 .fold(Schedule::default(), Schedule::with_message)
                 .message_changes,

@@ -84,3 +84,28 @@ fn both_compared_runs_have_states() {
         assert!(fs::exists(dir.join("messages/n0.states.js")).unwrap());
     }
 }
+
+#[test]
+fn a_delay_keeps_the_delivery_of_a_dropped_message() {
+    let test = "test -w broadcast --node-count 2 --time-limit 5 --rate 20 --nemesis partition \
+                --nemesis-interval 1 --seed 1";
+    let ran = run(&batching("False"), test);
+    let script =
+        "const change = await until(() => /deliver:[^ ]+/.exec(find('.changes').textContent)?.[0]);
+        return [change, find('.event .tag').textContent]";
+    let Some(opened) = run_scripts(&[(&ran.dir, "", script)]) else {
+        return;
+    };
+    assert_eq!(opened[0][1], "dropped");
+
+    let deliver = opened[0][0].as_str().unwrap();
+    let delivered = what_if(&ran, &ran.dir, deliver);
+    let late = what_if(
+        &ran,
+        &delivered,
+        &format!("{}:1", deliver.replace("deliver", "delay")),
+    );
+    let [before, after] = [delivered, late].map(|dir| comparison(&dir).unwrap());
+    assert_eq!(after[1], json!([before[1][1], before[1][1]]));
+    assert_eq!(after[2], json!([]));
+}
