@@ -42,6 +42,9 @@ impl Ending {
     pub const EXIT_CODES: &str = "Exit codes: 0 valid, 1 invalid (the nodes \
         have a bug), 2 unknown, 255 wrong usage or a run that was cut short";
 
+    /// What lists and pages show in place of the verdict of a [broken](Ending::Broken) run.
+    pub const NOT_COMPLETED: &str = "not completed";
+
     /// Returns the ending for the problem that ended the run early, if any, and the verdict.
     pub fn of(problem: Option<&Problem>, validity: Validity) -> Ending {
         match (problem, validity) {

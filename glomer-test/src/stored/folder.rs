@@ -4,6 +4,7 @@ use std::fs::{self, File};
 use std::io::{self, BufWriter, ErrorKind, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
+use std::process;
 
 use glomer_checkers_core::internal::LineLimit;
 
@@ -14,8 +15,8 @@ pub const SMALLEST: &str = "smallest";
 /// Name of the file with the schedule of a run.
 pub const SCHEDULE: &str = "schedule.json";
 
-/// Name of the empty file that a run has until all of its data is written.
-const UNFINISHED: &str = "unfinished";
+/// Name of the file that a run has until all of its data is written. It has the id of the process that writes.
+pub const UNFINISHED: &str = "unfinished";
 /// Why a run may have that file.
 pub const WHY_UNFINISHED: &str =
     "the command that stores it was killed, ended with an error such as a full disk, or still runs";
@@ -25,7 +26,7 @@ pub const WHY_UNFINISHED: &str =
 /// # Errors
 /// As [`write`].
 pub fn mark_unfinished(dir: &Path) -> io::Result<()> {
-    write(&dir.join(UNFINISHED), "")
+    write(&dir.join(UNFINISHED), &process::id().to_string())
 }
 
 /// Removes that note, if the run has it.

@@ -172,6 +172,14 @@ impl<'a> ReportInput<'a> {
         }
     }
 
+    /// Returns the verdict as the terminal counts it.
+    pub fn verdict(&self) -> String {
+        match self.ending {
+            Ending::Broken => Ending::NOT_COMPLETED.to_owned(),
+            _ => self.results.validity.to_string(),
+        }
+    }
+
     /// Returns the closing line, as the terminal has it.
     pub fn closing(&self) -> String {
         self.ending

@@ -38,10 +38,11 @@ use serde::{Deserialize, Serialize};
 
 use super::folder;
 use crate::case::Case;
-use crate::checks::finding::Identity;
+use crate::checks::finding::{Finding, Identity};
 use crate::explanation::experiments::{Cause, ErrorKind, Experiments, Stall, TurnLog};
 use crate::explanation::trail::Trail;
 use crate::explanation::turns::Turns;
+use crate::judge::Ending;
 use crate::report::Report;
 use crate::report::results::{self, Results};
 use crate::stored::observations::Observations;
@@ -54,6 +55,9 @@ const SHOWN_ELSEWHERE: [&str; 5] = ["workload", "program", "nodes", "clock", "ne
 pub struct RunSummary {
     /// Verdict of the run.
     pub verdict: Option<String>,
+    /// Whether a problem such as a crash cut the run short. Earlier versions did not store it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_incomplete: bool,
     /// The main reason why the run is not valid, in a sentence.
     pub reason: Option<String>,
     /// The identity of that failure. Earlier versions did not store it.
@@ -131,6 +135,9 @@ pub struct RunSummary {
     /// checked again, such as that of a `Cluster`.
     #[serde(default)]
     pub case: Option<Case>,
+    /// The working directory of the command, in which it found its programs. Earlier versions did not store it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub directory: Option<String>,
     /// Whether the run has not ended yet.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_running: bool,
@@ -185,6 +192,7 @@ impl RunSummary {
         let clock = case.turn_latency.map_or("real", |_| "virtual");
         given.retain(|(name, _)| !SHOWN_ELSEWHERE.contains(&name.as_str()));
         RunSummary {
+            is_incomplete: report.ending() == Ending::Broken,
             reason: reason(report),
             failure: report.identity(),
             options: given,
@@ -380,7 +388,17 @@ pub fn parse_file<T, E: std::fmt::Display>(
 /// Returns the main reason why a run is not valid, in a sentence.
 fn reason(report: &Report) -> Option<String> {
     if let Some(problem) = report.problems() {
-        return problem.lines().next().map(str::to_owned);
+        let headline = problem.lines().next()?;
+        let Some(Finding::EarlyEnd { problem, panic, .. }) = report.failures().next() else {
+            return Some(headline.to_owned());
+        };
+        let mut errors = report.run.node_errors.causes.iter();
+        let error = errors.find(|error| problem.node.as_ref() == Some(&error.node));
+        return Some(match (panic, error) {
+            (Some(panic), _) => format!("{headline}, after {}", panic.message),
+            (None, Some(error)) => format!("{headline}. Its first error: {}", error.cause),
+            (None, None) => headline.to_owned(),
+        });
     }
     if report.validity() == Validity::True {
         return None;

@@ -31,7 +31,7 @@ struct Tab {
 
 /// Returns the page.
 pub(super) fn html(run: &ReportInput<'_>, shown: &PageParts<'_>) -> String {
-    let verdict = run.results.validity;
+    let verdict = run.verdict();
     let page = html! {
         (DOCTYPE)
         html lang="en" {

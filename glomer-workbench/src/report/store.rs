@@ -13,6 +13,9 @@ use jiff::{ToSpan, ZonedDateTime};
 /// Time format for the names of directories, as in Jepsen.
 pub(crate) const NAME: &str = "%Y%m%dT%H%M%S%.3f%z";
 
+/// Name of the file with the number of runs of a search that failed as this one did, and that the store lacks.
+const UNSTORED: &str = "unstored";
+
 /// The directory of a run.
 #[derive(Clone, Debug)]
 pub struct RunDir {
@@ -94,6 +97,16 @@ impl RunDir {
     ) -> io::Result<()> {
         write_with(&self.path.join(name), fill)
     }
+}
+
+/// Notes how many runs failed as that in `dir` did, and were not stored.
+pub(crate) fn write_unstored(dir: &Path, runs: u64) -> io::Result<()> {
+    write(&dir.join(UNSTORED), &runs.to_string())
+}
+
+/// Reads that number.
+pub(crate) fn read_unstored(dir: &Path) -> Option<u32> {
+    read(dir, UNSTORED).ok()??.parse().ok()
 }
 
 /// Returns whether a folder has the same run as `dir`.

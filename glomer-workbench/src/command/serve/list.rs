@@ -14,13 +14,13 @@ use maud::{Markup, html};
 
 use super::responses::document;
 use crate::command::stored::{self, has_related, live};
-use crate::command::terminal::shell::shell_command;
-use crate::report::store::{NAME, has_name_of_link, is_copy};
+use crate::command::terminal::shell::{shell_command, this_program};
+use crate::report::store::{NAME, has_name_of_link, is_copy, read_unstored};
 use crate::report::{address, compare};
 
 /// Maximum number of runs on a page.
 const MAX_RUNS: usize = 500;
-/// Maximum number of links to similar runs.
+/// Maximum number of similar runs that an entry shows without a click.
 const OTHERS: usize = 10;
 /// Maximum number of warnings of a run.
 const WARNINGS: usize = 3;
@@ -30,7 +30,32 @@ const WARNINGS: usize = 3;
 /// # Errors
 /// If a directory cannot be read.
 pub(super) fn page(store: &Path, query: &str) -> io::Result<String> {
-    Ok(list(&runs(store)?, &Choice::from(query)))
+    let runs = if store.exists() {
+        runs(store)?
+    } else {
+        Vec::new()
+    };
+    if !runs.is_empty() {
+        return Ok(list(&runs, &Choice::from(query)));
+    }
+
+    let state = if store.exists() {
+        "has no runs yet"
+    } else {
+        "no longer exists"
+    };
+    let test = ["test", "-w", "WORKLOAD", "--bin", "PROGRAM", "--store"].map(str::to_owned);
+    let test = [
+        this_program(),
+        test.into(),
+        vec![store.display().to_string()],
+    ]
+    .concat();
+    let main = html! {
+        p { "The store " code { (store.display()) } " " (state) ". To make a run:" }
+        pre.replay { (shell_command(&test)) }
+    };
+    Ok(document("Runs", &main))
 }
 
 /// A run in the store.
@@ -47,11 +72,20 @@ struct ListedRun {
     has_smallest: bool,
     /// Whether the run has a changed message, and a page that compares it with the original.
     is_what_if: bool,
+    /// Number of runs of its search that failed in the same way, and that the store lacks.
+    unstored: u32,
 }
 
 impl ListedRun {
     fn verdict(&self) -> &str {
+        if self.summary.is_incomplete {
+            return Ending::NOT_COMPLETED;
+        }
         self.summary.verdict.as_deref().unwrap_or("no results")
+    }
+
+    fn checkbox(&self) -> Markup {
+        html! { input.choose type="checkbox" form="compare" name="run" value=(self.path) title="Compare this run" aria-label="Compare this run"; }
     }
 
     /// Returns the address of a file of the run.
@@ -120,6 +154,7 @@ fn listed(store: &Path, folder: Option<&str>, name: &str) -> Option<ListedRun> {
         time: named.or_else(|| dir.metadata().ok()?.modified().ok()),
         has_smallest: has_related(&dir, SMALLEST),
         is_what_if: has_related(&dir, compare::ORIGINAL),
+        unstored: read_unstored(&dir).unwrap_or(0),
         summary,
     })
 }
@@ -217,11 +252,8 @@ fn list(runs: &[ListedRun], choice: &Choice) -> String {
     });
     let chosen = group_failures(runs.iter().filter(|run| choice.shows(run)));
     let main = html! {
-        @if runs.is_empty() { p { "No runs yet." } }
-        @else {
-            (choice.links(runs, of_workloads, |choice| choice.workload.as_deref().unwrap_or("every workload")))
-            (choice.links(runs, of_verdicts, |choice| choice.verdict.as_deref().unwrap_or("every verdict")))
-        }
+        (choice.links(runs, of_workloads, |choice| choice.workload.as_deref().unwrap_or("every workload")))
+        (choice.links(runs, of_verdicts, |choice| choice.verdict.as_deref().unwrap_or("every verdict")))
         @if runs.len() > 1 {
             form #compare action="/compare" {
                 button { "Compare two runs" }
@@ -282,7 +314,6 @@ fn group_failures<'a>(runs: impl Iterator<Item = &'a ListedRun>) -> Vec<Vec<&'a 
 /// Returns the entry for runs that differ only in their seeds.
 fn card(runs: &[&ListedRun]) -> Markup {
     let run = runs[0];
-    let others = &runs[1..];
     let RunSummary {
         reason,
         nodes,
@@ -298,9 +329,9 @@ fn card(runs: &[&ListedRun]) -> Markup {
     let caveat = run.summary.caveat();
     html! {
         li class=(run.verdict()) data-caveat[caveat.is_some()] {
-            a.run href=(run.address("index.html")) { span.badge { (run.verdict()) } (run.workload) @if let Some(challenge) = challenge { ", challenge " (challenge.name) } }
+            a.run href=(run.address("index.html")) { span.badge { (run.verdict()) } (run.workload) @if let Some(challenge) = challenge { ", challenge " (challenge.name) } @if run.is_what_if { ", what if" } }
             time { (moment(&run.name)) }
-            input.choose type="checkbox" form="compare" name="run" value=(run.path) title="Compare this run" aria-label="Compare this run";
+            (run.checkbox())
             @if let Some(reason) = reason { p.reason { (reason) } }
             @if caveat.is_some() { p.reason { (Ending::Valid.closing(caveat, Reader::Person)) } }
             @for warning in warnings.iter().take(WARNINGS) { p.warning { "Warning: " (warning) } }
@@ -322,17 +353,26 @@ fn card(runs: &[&ListedRun]) -> Markup {
             @if !options.is_empty() {
                 p.options { @for (name, value) in options { span { (name) " " (value) } } }
             }
-            @if !others.is_empty() {
-                p.others {
-                    (counted(others.len(), "other run")) " failed in the same way: "
-                    @for other in others.iter().take(OTHERS) {
-                        a href=(other.address("index.html")) {
-                            @match other.summary.seed {
-                                Some(seed) => { "seed " (seed) }
-                                None => { (moment(&other.name)) }
-                            }
-                        }
-                        " "
+            (others(runs))
+        }
+    }
+}
+
+/// Returns the runs of an entry after its first one.
+fn others(runs: &[&ListedRun]) -> Markup {
+    let stored = &runs[1..];
+    let unstored: usize = runs.iter().map(|run| run.unstored as usize).sum();
+    html! {
+        @if stored.len() + unstored > 0 {
+            details.others open[stored.len() <= OTHERS] {
+                summary {
+                    (counted(stored.len() + unstored, "other run")) " failed in the same way"
+                    @if unstored > 0 { ". The store has " (stored.len()) " of them" }
+                }
+                @for run in stored {
+                    p {
+                        a href=(run.address("index.html")) { (name(&run.name, run.summary.seed)) }
+                        (run.checkbox())
                     }
                 }
             }
@@ -340,8 +380,14 @@ fn card(runs: &[&ListedRun]) -> Markup {
     }
 }
 
+/// Names a run by its directory and its seed.
+pub(super) fn name(directory: &str, seed: Option<u64>) -> String {
+    let seed = seed.map(|seed| format!(", seed {seed}"));
+    moment(directory) + &seed.unwrap_or_default()
+}
+
 /// Formats the start time of a run, which is the name of its directory.
-pub(super) fn moment(name: &str) -> String {
+fn moment(name: &str) -> String {
     match start(name) {
         Some(time) => time.strftime("%Y-%m-%d %H:%M:%S").to_string(),
         None => name.to_owned(),

@@ -18,6 +18,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use glomer_engine::internal::Workloads;
+use glomer_test::internal::stored::folder::with_path;
 use glomer_test::internal::stored::summary::RunSummary;
 use hyper::{Method, StatusCode};
 use maud::html;
@@ -98,7 +99,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
         // A panic on one run must not stop the server from serving the others.
         catch_unwind(AssertUnwindSafe(|| site.respond(request))).unwrap_or_else(|_| {
             let error = io::Error::other("a bug in Glomer; see the output of the server");
-            failed(request.uri().path(), &error)
+            failed(&error)
         })
     });
     Ok(ExitCode::SUCCESS)
@@ -128,7 +129,7 @@ impl Site<'_> {
             Method::POST if request.uri() == WHAT_IF => self.rerun(request),
             _ => return responses::wrong_method(),
         };
-        let mut response = response.unwrap_or_else(|error| failed(&path, &error));
+        let mut response = response.unwrap_or_else(|error| failed(&error));
         self.guard.set_cookie(&mut response);
         response
     }
@@ -157,7 +158,7 @@ impl Site<'_> {
             ));
         }
         if !file.is_file() {
-            return Err(io::Error::other("not a regular file"));
+            return Err(io::Error::other(format!("{path}: not a regular file")));
         }
         let file = File::open(&file)?;
         let len = file.metadata()?.len();
@@ -169,14 +170,18 @@ impl Site<'_> {
     /// # Errors
     /// If the file does not exist, or is not in the store.
     fn in_store(&self, path: &str) -> io::Result<PathBuf> {
-        let file = self
-            .store
-            .join(path.trim_start_matches('/'))
-            .canonicalize()?;
-        if file.starts_with(&self.store) {
-            Ok(file)
-        } else {
-            Err(io::Error::new(io::ErrorKind::NotFound, "not in the store"))
+        let path = path.trim_start_matches('/');
+        match self.store.join(path).canonicalize() {
+            Ok(file) if file.starts_with(&self.store) => Ok(file),
+            Err(error) if error.kind() != io::ErrorKind::NotFound => {
+                Err(with_path(Path::new(path))(error))
+            }
+            _ => {
+                let store = self.store.display();
+                let text =
+                    format!("The store {store} does not have {path}. It may have been deleted.");
+                Err(io::Error::new(io::ErrorKind::NotFound, text))
+            }
         }
     }
 
@@ -189,9 +194,16 @@ impl Site<'_> {
             let is_run = stored::is_run(&dir) && !dir.ends_with(EXPLAINED);
             is_run.then(|| (dir, &path[end + 1..]))
         });
-        let text = "no run has this file. The server builds pages from the data of runs, and shows no \
-                    stored ones";
-        found.ok_or_else(|| io::Error::new(io::ErrorKind::NotFound, text))
+        if let Some(found) = found {
+            return Ok(found);
+        }
+
+        // The whole run may be gone.
+        self.in_store(path.rsplit_once('/').unwrap_or_default().0)?;
+        let text = format!(
+            "No run has the file {path}. The server builds pages from the data of runs, and shows no stored ones."
+        );
+        Err(io::Error::new(io::ErrorKind::NotFound, text))
     }
 
     /// Returns the response with a page of a run, or with a file that the page loads.
@@ -248,7 +260,7 @@ impl Site<'_> {
             Ok(page) => String::from_utf8_lossy(&page).into_owned(),
             Err(_) => responses::document(
                 "Running",
-                &html! { p { "Waiting for the messages of the run." } },
+                &html! { p { "Waiting for the messages of the run. This page shows the run as soon as it can." } },
             ),
         };
         let reload = "<head><meta http-equiv=\"refresh\" content=\"2\">";
@@ -263,20 +275,13 @@ impl Site<'_> {
             .map(|(_, path)| path.into_owned())
             .collect();
         let [left, right] = &chosen[..] else {
-            let main = html! {
-                p { "Select two runs to compare, not " (chosen.len()) ". " a href="/" { "Back to the list" } }
-            };
-            let mut response = html_page(responses::document("Compare two runs", &main));
-            *response.status_mut() = StatusCode::BAD_REQUEST;
-            return Ok(response);
+            let text = format!("Select two runs to compare, not {}.", chosen.len());
+            return Err(io::Error::new(io::ErrorKind::InvalidInput, text));
         };
         let side = |path: &str| {
             let dir = self.in_store(path)?;
             let time = dir.file_name().and_then(|name| name.to_str());
-            let mut name = list::moment(time.unwrap_or_default());
-            if let Some(seed) = RunSummary::read(&dir).seed {
-                name += &format!(", seed {seed}");
-            }
+            let name = list::name(time.unwrap_or_default(), RunSummary::read(&dir).seed);
             // The page loads scripts from this address, so it must not come from the query.
             let folder = self.path_of(&dir)?;
             let (page, run) = self.pages.build(&dir, false)?;

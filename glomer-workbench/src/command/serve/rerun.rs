@@ -1,13 +1,14 @@
 //! Replays a run with a change to one message.
 
-use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
+use std::{env, io};
 
 use glomer_engine::faults::MessageChange;
 use glomer_engine::internal::Workloads;
 use glomer_test::internal::case::Case;
 use glomer_test::internal::case::rules::{Role, Rules};
+use glomer_test::internal::inquiry::locked;
 use glomer_test::internal::report::summary::Summary;
 use glomer_test::internal::stored::folder::SCHEDULE;
 use glomer_test::internal::stored::summary::RunSummary;
@@ -16,9 +17,9 @@ use maud::html;
 use super::responses::document;
 use crate::command::options::Output;
 use crate::command::options::program::ProgramOptions;
-use crate::command::stored::{consent, settings};
+use crate::command::stored::{consent, live, settings};
 use crate::command::test::fit;
-use crate::command::test::job::Job;
+use crate::command::test::job::{Job, Logs};
 use crate::command::test::saving::Saver;
 use crate::drivers::NodeKind;
 use crate::drivers::process::Launch;
@@ -104,12 +105,13 @@ pub(super) fn run(
             .as_ref()
             .map(|challenge| challenge.name.clone());
     }
+    let advice = advice_on_directory(stored.directory.as_deref());
     let programs = consent::programs(&case);
     // As JSON, since a form changes line breaks.
     let agreed = serde_json::to_string(&programs)?;
     let is_allowed = form.agreed.as_ref() == Some(&agreed) || consent::is_trusted(&case);
     if !is_allowed && !case.program.is_empty() {
-        return Ok(Rerun::Question(question(form, &programs, &agreed)));
+        return Ok(Rerun::Question(question(form, &programs, &agreed, &advice)));
     }
     let runs = store.join(workload.name());
     if runs
@@ -121,8 +123,10 @@ pub(super) fn run(
     }
     let file = dir.join(SCHEDULE);
     fit::checked_plan(&case, &workload, Some(&file))?;
+    let program = ProgramOptions::from(case.program.clone()).find();
     let launch = Launch {
-        program: ProgramOptions::from(case.program.clone()).find()?,
+        program: program
+            .map_err(|error| io::Error::new(error.kind(), format!("{error}\n{advice}")))?,
         args: case.args.clone(),
     };
     let output = Output::new(store.to_owned(), true);
@@ -137,14 +141,28 @@ pub(super) fn run(
     let mut saver = Saver::new(&job);
     let mut search = job.search(Summary::default(), true);
     search.expects_page = &|_| true;
-    search.run(0..1, &|_| job.input(seed), &mut |mut event| {
+    let ended = search.run(0..1, &|_| job.input(seed), &mut |mut event| {
         saver.follow(&mut event)
-    })?;
-    Ok(Rerun::Stored(saver.dir))
+    });
+    if let (Err(_), Logs::InStore(dir)) = (&ended, &job.logs) {
+        live::abandon(&locked(dir));
+    }
+    ended.map(|_| Rerun::Stored(saver.dir))
+}
+
+/// Says where to start the server so that it finds the programs of a run. Empty if the server runs there.
+fn advice_on_directory(directory: Option<&str>) -> String {
+    match directory {
+        Some(directory) if env::current_dir().is_ok_and(|own| own == Path::new(directory)) => {
+            String::new()
+        }
+        Some(directory) => format!("Start `glomer serve` in {directory}, where the test ran."),
+        None => "Start `glomer serve` in the folder where the test ran.".to_owned(),
+    }
 }
 
 /// Returns the page that asks whether to start these programs. Its button sends the form again.
-fn question(form: &WhatIfForm, programs: &str, agreed: &str) -> String {
+fn question(form: &WhatIfForm, programs: &str, agreed: &str, advice: &str) -> String {
     let fields = [
         ("token", &*form.token),
         ("run", &form.run),
@@ -155,6 +173,7 @@ fn question(form: &WhatIfForm, programs: &str, agreed: &str) -> String {
         p { "This run names a program or arguments that you have not used with Glomer on this machine:" }
         pre.programs { (programs) }
         p { "The program would run with your permissions. Start it only if you trust it." }
+        @if !advice.is_empty() { p { "Is the program yours? " (advice) } }
         form method="post" action=(WHAT_IF) {
             @for (name, value) in fields { input type="hidden" name=(name) value=(value); }
             button { "Start this program" }

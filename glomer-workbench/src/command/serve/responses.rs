@@ -77,12 +77,20 @@ pub(super) fn redirect(status: StatusCode, path: &str) -> Response {
     response
 }
 
-pub(super) fn failed(path: &str, error: &io::Error) -> Response {
-    let status = match error.kind() {
-        io::ErrorKind::NotFound => StatusCode::NOT_FOUND,
-        _ => StatusCode::INTERNAL_SERVER_ERROR,
+/// Returns the page of an error.
+pub(super) fn failed(error: &io::Error) -> Response {
+    let (status, title) = match error.kind() {
+        io::ErrorKind::NotFound => (StatusCode::NOT_FOUND, "Not found"),
+        io::ErrorKind::InvalidInput => (StatusCode::BAD_REQUEST, "Not possible"),
+        _ => (StatusCode::INTERNAL_SERVER_ERROR, "Error"),
     };
-    text(status, format!("{path}: {error}\n"))
+    let main = html! {
+        p.error { (error) }
+        p { a href="/" { "Back to the list" } }
+    };
+    let mut response = html_page(document(title, &main));
+    *response.status_mut() = status;
+    response
 }
 
 pub(super) fn refused(why: &str) -> Response {

@@ -3,7 +3,7 @@
 
 use std::path::Path;
 use std::thread::{self, JoinHandle};
-use std::{fs, io, process};
+use std::{fs, io};
 
 use glomer_checkers_core::history::History;
 use glomer_checkers_core::verdict::Validity;
@@ -27,8 +27,7 @@ use crate::report::store::RunDir;
 
 /// Name of the file that asks for the page.
 const WATCHED: &str = "watched";
-/// Name of the file with the number of the process that performs the run. It exists until the run
-/// ends.
+/// Name of the empty file that a run has while it can be watched.
 const RUNNING: &str = "running";
 /// Name of the folder with the data, and of the one in which the next data is written.
 pub(in crate::command) const LIVE: &str = "live";
@@ -56,7 +55,7 @@ impl Drop for Writer {
 /// # Errors
 /// If a file cannot be written.
 pub(in crate::command) fn begin(case: &Case, dir: &Path) -> io::Result<RunFollower> {
-    folder::write(&dir.join(RUNNING), &process::id().to_string())?;
+    folder::write(&dir.join(RUNNING), "")?;
     let case = case.clone();
     let dir = dir.to_owned();
     let mut writer = Writer::default();
@@ -100,11 +99,18 @@ pub(in crate::command) fn end(dir: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Returns whether a process performs the run in `dir`.
+/// Returns whether a process performs or stores the run in `dir`.
 pub(in crate::command) fn is_running(dir: &Path) -> bool {
-    let process = folder::read(dir, RUNNING).ok().flatten();
+    let process = folder::read(dir, folder::UNFINISHED).ok().flatten();
     let process = process.and_then(|process| process.parse().ok());
     process.is_some_and(|process| process > 0 && kill(Pid::from_raw(process), None).is_ok())
+}
+
+/// Notes that no process will finish the run in `dir`, although this one continues.
+pub(in crate::command) fn abandon(dir: &Path) {
+    if is_running(dir) {
+        let _ = folder::write(&dir.join(folder::UNFINISHED), "");
+    }
 }
 
 /// Asks for the page of the run in `dir`. Returns whether it is there.
@@ -112,7 +118,9 @@ pub(in crate::command) fn is_running(dir: &Path) -> bool {
 /// # Errors
 /// If the file that asks for it cannot be written.
 pub(in crate::command) fn watch(dir: &Path) -> io::Result<bool> {
-    folder::write(&dir.join(WATCHED), "")?;
+    if dir.join(RUNNING).exists() {
+        folder::write(&dir.join(WATCHED), "")?;
+    }
     Ok(dir.join(LIVE).exists())
 }
 

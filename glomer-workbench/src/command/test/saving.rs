@@ -1,7 +1,7 @@
 //! Stores a run of the command, with the command that reproduces it.
 
 use std::path::{Path, PathBuf};
-use std::{fs, io};
+use std::{env, fs, io};
 
 use glomer_engine::internal::drivers::states;
 use glomer_runtime::driver::NodeName;
@@ -228,6 +228,7 @@ impl Job<'_> {
         }
         let summary = RunSummary {
             comparison_warning,
+            directory: env::current_dir().ok().map(|dir| dir.display().to_string()),
             challenge: self.challenge.get().cloned(),
             search: self.jobs.map(|_| self.case.options()),
             ..RunSummary::from_run(report, report.case.listed(&report.plan))

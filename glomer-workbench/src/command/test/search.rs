@@ -1,9 +1,12 @@
 //! Prints a search of many seeds in virtual time, and stores the runs that fail.
 
+use std::collections::BTreeMap;
 use std::io;
+use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use glomer_checkers_core::internal::capital;
+use glomer_test::internal::checks::finding::Identity;
 use glomer_test::internal::judge::Ending;
 use glomer_test::internal::report::Report;
 use glomer_test::internal::report::blocks::Blocks;
@@ -19,6 +22,7 @@ use crate::command::terminal::brief::Paint;
 use crate::command::terminal::layout::{fitted, fitted_blocks};
 use crate::drivers::progress::Progress;
 use crate::drivers::terminal;
+use crate::report::store;
 
 /// Maximum number of runs in the store for each kind of failure. The others can be reproduced from
 /// their seeds.
@@ -50,6 +54,7 @@ pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Re
         shown: Instant::now(),
         needs_advice: false,
         last_failure: None,
+        first_of_kind: BTreeMap::new(),
     };
     let inputs = |index: u64| job.input(seeds.at(index));
     let ended = search.run(indices, &inputs, &mut |event| printer.follow(event));
@@ -93,6 +98,8 @@ struct Printer<'a> {
     needs_advice: bool,
     /// The text of the last kind of failure. It waits for the next kind, so that the search can end with it.
     last_failure: Option<Blocks>,
+    /// The folder of the first run of each kind of failure.
+    first_of_kind: BTreeMap<Option<Identity>, PathBuf>,
 }
 
 fn is_stored(run: &Investigation) -> bool {
@@ -126,10 +133,22 @@ impl Printer<'_> {
         if run.report.has_failed() {
             self.needs_advice |= job.may_speak_another_workload(&run.report);
             self.print_failure(run);
+            self.count_unstored(run)?;
         }
         if self.shown.elapsed() >= Progress::INTERVAL || run.report.has_failed() {
             self.shown = Instant::now();
             job.progress.set_activity(self.progress_line());
+        }
+        Ok(())
+    }
+
+    /// Counts a failure for which the store has no room, in the folder of the first one of its kind.
+    fn count_unstored(&mut self, run: &Investigation) -> io::Result<()> {
+        let first = self.first_of_kind.entry(run.report.identity());
+        let first = first.or_insert_with(|| self.saver.dir.clone());
+        // The user may have deleted the first run.
+        if run.of_its_kind > MAX_PER_KIND && first.exists() {
+            store::write_unstored(first, run.of_its_kind - MAX_PER_KIND)?;
         }
         Ok(())
     }
