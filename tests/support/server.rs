@@ -45,6 +45,13 @@ impl Server {
         self.ask(&format!("GET {path}"), "", "")
     }
 
+    /// Returns the secret that a page of the server puts into its forms.
+    pub fn token(&self) -> String {
+        let script = self.get("/links.js");
+        let (_, rest) = script.split_once("\"token\":\"").expect(&script);
+        rest.split('"').next().unwrap().to_owned()
+    }
+
     /// Sends a form as a page of the server does.
     pub fn post(&self, path: &str, form: &str) -> String {
         let headers = format!("Host: {0}\r\nOrigin: http://{0}\r\n", self.address);

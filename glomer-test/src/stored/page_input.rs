@@ -55,6 +55,8 @@ pub struct ReportInput<'a> {
     pub ending: Ending,
     /// Whether the run has not ended yet.
     pub is_running: bool,
+    /// Whether the run replays another one with changed messages.
+    pub is_what_if: bool,
     /// Whether the run had virtual time, in which a replay gives each message the same name.
     pub is_virtual: bool,
     /// Names of the nodes.
@@ -130,6 +132,7 @@ impl<'a> ReportInput<'a> {
             unrepeatable: None,
             ending: Ending::of(None, results.validity),
             is_running: false,
+            is_what_if: false,
             is_virtual: matches!(run.timing, Timing::Virtual { .. }),
             nodes: &[],
             sliced: Vec::new(),
@@ -162,6 +165,7 @@ impl<'a> ReportInput<'a> {
             problem: report.problems(),
             unrepeatable: report.inquiry.unrepeatable.as_deref(),
             ending: report.ending(),
+            is_what_if: !report.case.what_if.is_empty(),
             missed_target: report.missed_target(),
             erring: (report.run.node_errors.causes.first())
                 .filter(|_| matches!(report.failures().next(), Some(Finding::NodeErrors { .. })))

@@ -7,6 +7,7 @@ mod edn_view;
 mod lamport;
 mod latency;
 mod legend;
+pub(crate) mod links;
 mod operations;
 mod page;
 mod playback;
@@ -23,10 +24,12 @@ use std::path::Path;
 
 use glomer_test::internal::stored::folder;
 use glomer_test::internal::stored::page_input::PageWriter;
+use maud::{Markup, PreEscaped, html};
 
 pub use glomer_test::internal::stored::page_input::ReportInput;
 use glomer_test::internal::stored::save;
 
+pub use self::links::link_smallest;
 pub(crate) use self::text::address;
 
 // A failing test of a program that has this module also gets its page.
@@ -55,43 +58,26 @@ pub fn write(dir: &Path, run: &ReportInput<'_>) -> io::Result<()> {
 /// # Errors
 /// If a file cannot be written, or an existing log cannot be read.
 pub fn write_within(max_message_bytes: u64, dir: &Path, run: &ReportInput<'_>) -> io::Result<()> {
+    let data = PageData::new(max_message_bytes, dir, run)?;
     let faults = run.journal.faults();
-    let failed = run.failed.as_ref();
-    let mut operations = operations::operations(run.history);
-    let main_phase_len = operations.len();
-    operations.extend(operations::operations(run.probes));
+    let main_phase = &data.operations[..data.main_phase_len];
     // The plots end a little after the last operation.
     let end = run.history.0.last().map_or(0, |op| op.time);
     let until = (plot::seconds(end) * 1.01).max(1.0);
-    let reasons = run.results.why.reasons();
-    let diagram = lamport::diagram(
-        run.journal,
-        faults,
-        reasons,
-        &run.sliced,
-        failed,
-        max_message_bytes,
-        |name, part| write_part(dir, name, part),
-    )?;
-    // Without an error, the explanation has read all messages, too.
-    run.journal.readable()?;
     let main_phase_end = run.main_phase_end.unwrap_or(i64::MAX);
     let plotted = &faults[..faults.partition_point(|fault| fault.start <= main_phase_end)];
-    let latency = latency::svg(&operations[..main_phase_len], plotted, until);
-    let rate = rate::svg(&operations[..main_phase_len], plotted, until);
+    let latency = latency::svg(main_phase, plotted, until);
+    let rate = rate::svg(main_phase, plotted, until);
     folder::write(&dir.join("latency.svg"), &latency)?;
     folder::write(&dir.join("rate.svg"), &rate)?;
-    let opening = playback::Opening::new(dir, run, &diagram)?;
-    let clients = clients::ClientNames::new(&operations, run.journal);
-    let scene = playback::scene(dir, run, &operations, &clients, faults, &diagram, &opening)?;
     let shown = page::PageParts {
-        scene: &scene,
-        opening: &opening,
-        operations: &operations,
-        main_phase_len,
-        clients: &clients,
+        data: &data.view(""),
+        opening: &data.opening,
+        operations: &data.operations,
+        main_phase_len: data.main_phase_len,
+        clients: &data.clients,
         faults,
-        diagram: &diagram,
+        diagram: &data.diagram,
         latency: &latency,
         rate: &rate,
         logs: &page::tails(dir, &run.logs()?)?,
@@ -100,46 +86,55 @@ pub fn write_within(max_message_bytes: u64, dir: &Path, run: &ReportInput<'_>) -
     folder::write(&dir.join("index.html"), &screen::html(run, &shown))
 }
 
+/// What the scripts of a page show of a run.
+struct PageData<'a> {
+    operations: Vec<operations::Pair<'a>>,
+    /// Number of operations in the main phase. The rest are probes.
+    main_phase_len: usize,
+    clients: clients::ClientNames,
+    diagram: lamport::Diagram,
+    opening: playback::Opening<'a>,
+    /// The data besides the messages, as JSON.
+    scene: String,
+}
+
+impl<'a> PageData<'a> {
+    /// Also writes the files that the scripts load to `dir`, which has the logs.
+    fn new(max_message_bytes: u64, dir: &Path, run: &ReportInput<'a>) -> io::Result<PageData<'a>> {
+        let mut operations = operations::operations(run.history);
+        let main_phase_len = operations.len();
+        operations.extend(operations::operations(run.probes));
+
+        let diagram = lamport::diagram(run, max_message_bytes, |name, part| {
+            write_part(dir, name, part)
+        })?;
+        // Without an error, the explanation has read all messages, too.
+        run.journal.readable()?;
+
+        let opening = playback::Opening::new(dir, run, &diagram)?;
+        let clients = clients::ClientNames::new(&operations, run.journal);
+        let scene = playback::scene(dir, run, &operations, &clients, &diagram, &opening)?;
+        Ok(PageData {
+            operations,
+            main_phase_len,
+            clients,
+            diagram,
+            opening,
+            scene,
+        })
+    }
+
+    /// Returns the elements with the data, whose ids have this prefix.
+    fn view(&self, prefix: &str) -> Markup {
+        html! {
+            (self.diagram.data(prefix))
+            script id={ (prefix) "scene" } type="application/json" { (PreEscaped(&self.scene)) }
+        }
+    }
+}
+
 /// Writes a file that the page in `dir` loads.
 fn write_part(dir: &Path, name: &str, content: &str) -> io::Result<()> {
     folder::make_dir(&dir.join(PARTS))?;
     folder::write(&dir.join(PARTS).join(name), content)
-}
-
-/// Links the page in `dir` and the page of the smallest run that fails in the same way, in `smallest`
-/// beneath it.
-///
-/// # Errors
-/// If the page cannot be read or written.
-pub fn link_smallest(dir: &Path, size: &str) -> io::Result<()> {
-    let size = maud::html! { (size) }.into_string();
-    add_link(
-        dir,
-        &format!(
-            "<p class=\"smallest\"><a href=\"smallest/index.html\">The smallest run that fails in \
-             the same way</a>: {size}</p>"
-        ),
-    )?;
-    add_link(
-        &dir.join("smallest"),
-        "<p><a href=\"../index.html\">The whole run</a></p>",
-    )
-}
-
-/// Puts a paragraph with a link at the start of the page in `dir`.
-pub(crate) fn add_link(dir: &Path, link: &str) -> io::Result<()> {
-    const MAIN: &str = "<main>";
-    let page = dir.join("index.html");
-    let Some(html) = folder::read(dir, "index.html")? else {
-        return Ok(());
-    };
-    // Remove the link of an earlier run.
-    let Some((head, rest)) = html.split_once(MAIN) else {
-        return Ok(());
-    };
-    let rest = match rest.strip_prefix("<p class=\"smallest\">") {
-        Some(old) => old.split_once("</p>").map_or(old, |(_, rest)| rest),
-        None => rest,
-    };
-    folder::write(&page, &format!("{head}{MAIN}{link}{rest}"))
 }

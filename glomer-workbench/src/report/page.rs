@@ -44,7 +44,8 @@ pub(super) struct PageParts<'a> {
     pub(super) diagram: &'a Diagram,
     pub(super) latency: &'a str,
     pub(super) rate: &'a str,
-    pub(super) scene: &'a Markup,
+    /// The elements with the data for the scripts.
+    pub(super) data: &'a Markup,
     pub(super) opening: &'a Opening<'a>,
     pub(super) logs: &'a [LogTail],
     /// Names of the files beside the page.

@@ -5,7 +5,7 @@ use glomer_test::internal::stored::page_input::ReportInput;
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 
 use super::page::{self, PageParts};
-use super::{STYLE, lamport, playback, why};
+use super::{STYLE, lamport, links, playback, why};
 
 /// The scripts of this page alone. The last one needs all others.
 pub(super) const SCRIPT: &str = include_str!("page.js");
@@ -32,6 +32,8 @@ struct Tab {
 /// Returns the page.
 pub(super) fn html(run: &ReportInput<'_>, shown: &PageParts<'_>) -> String {
     let verdict = run.verdict();
+    let what_if = run.is_what_if.then_some(", what if");
+    let name = format!("{}{}", run.workload, what_if.unwrap_or_default());
     let page = html! {
         (DOCTYPE)
         html lang="en" {
@@ -40,13 +42,13 @@ pub(super) fn html(run: &ReportInput<'_>, shown: &PageParts<'_>) -> String {
                 meta name="viewport" content="width=device-width, initial-scale=1";
                 meta name="color-scheme" content="light dark";
                 meta http-equiv="Content-Security-Policy" content=(POLICY);
-                title { (run.workload) ": " (verdict) " · glomer" }
+                title { (name) ": " (verdict) " · glomer" }
                 style { (PreEscaped(STYLE)) (PreEscaped(playback::STYLE)) (PreEscaped(SCREEN_STYLE)) }
             }
             body {
                 header class=(verdict) data-caveat[run.results.caveat.is_some()] {
                     p.brand { "glomer" }
-                    h1 { (run.workload) " " span.badge { (verdict) } }
+                    h1 { (name) " " span.badge { (verdict) } }
                     p.closing {
                         @if run.is_running { "This run has not ended yet." }
                         @else { (run.closing()) }
@@ -57,8 +59,8 @@ pub(super) fn html(run: &ReportInput<'_>, shown: &PageParts<'_>) -> String {
                     section #time { (playback::controls(CITED)) }
                     (panes(run, shown))
                 }
-                (shown.diagram.data())
-                (shown.scene)
+                (shown.data)
+                script src=(links::FILE) {}
                 script {
                     (PreEscaped(SCRIPT))
                     @for script in [lamport::READER, lamport::SCRIPT, playback::SCRIPT, START] { (PreEscaped(script)) }

@@ -1,6 +1,13 @@
 // Connects the panes of a run's page to the player, the keys and the address.
 {
   const find = (selector) => document.querySelector(selector);
+  linkServer();
+  for (const { address, text, detail } of globalThis.links?.related ?? []) {
+    const line = element("p", detail ? `: ${detail}` : "");
+    line.prepend(link(text, address));
+    find("#time").before(line);
+  }
+
   const run = readRun();
   const tabs = new Tabs();
   const player = new Player(document.body, [run]);

@@ -5,9 +5,12 @@ use std::io::{self, BufWriter, ErrorKind};
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 
+use glomer_test::internal::report::results;
 use glomer_test::internal::stored::folder::{
-    NODE_LOGS, SCHEDULE, make_dir, make_empty_dir, read, with_path, write, write_with,
+    NODE_LOGS, SCHEDULE, has_file, is_unfinished, make_dir, make_empty_dir, read, with_path, write,
+    write_with,
 };
+use glomer_test::internal::stored::summary::RunSummary;
 use jiff::{ToSpan, ZonedDateTime};
 
 /// Time format for the names of directories, as in Jepsen.
@@ -97,6 +100,27 @@ impl RunDir {
     ) -> io::Result<()> {
         write_with(&self.path.join(name), fill)
     }
+}
+
+/// Returns whether `dir` has the files of a run, including a Maelstrom run or a damaged one.
+pub(crate) fn is_run(dir: &Path) -> bool {
+    let files = [
+        RunSummary::FILE,
+        SCHEDULE,
+        results::FILE,
+        "history.edn",
+        "history.jsonl",
+    ];
+    files.iter().any(|file| dir.join(file).is_file()) || is_unfinished(dir)
+}
+
+/// Returns whether the run in `dir` has another run in the folder with this name.
+pub(crate) fn has_related(dir: &Path, name: &str) -> bool {
+    // The replay of a smallest run has only its schedule there.
+    let files = [RunSummary::FILE, "history.edn"].map(|file| Path::new(name).join(file));
+    files
+        .iter()
+        .any(|file| has_file(dir, file).unwrap_or(false))
 }
 
 /// Notes how many runs failed as that in `dir` did, and were not stored.

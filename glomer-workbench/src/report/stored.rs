@@ -1,5 +1,4 @@
-//! Reads the data in pages, in every version of their format. A comparison shows the data of two
-//! pages, and old runs have their messages nowhere else.
+//! Reads the data in pages, in every version of their format. Old runs have their messages nowhere else.
 
 use std::collections::BTreeMap;
 use std::io;

@@ -239,7 +239,7 @@ fn the_smallest_failing_run_is_printed_with_a_command_that_repeats_it() {
     ] {
         assert!(text.contains(part), "{part} is not in {text}");
     }
-    assert!(sandbox.kept("index.html").contains("smallest/index.html"));
+    assert!(sandbox.kept("links.js").contains("smallest/index.html"));
     assert!(smallest_folder(&sandbox).join("index.html").exists());
 
     let command = text
@@ -281,7 +281,7 @@ fn a_stored_run_can_be_shrunk_later_and_replayed_in_real_time() {
     assert_eq!(code, Some(1), "{text}");
     assert_eq!(fs::read_dir(scratch.path()).unwrap().count(), 0);
     assert!(text.contains(" → 1 operation, 1 fault"), "{text}");
-    assert!(sandbox.kept("index.html").contains("smallest/index.html"));
+    assert!(sandbox.kept("links.js").contains("smallest/index.html"));
 
     // The printed path must not begin with `latest`, which soon points to another run.
     assert!(text.contains("--schedule store/broadcast/2"), "{text}");

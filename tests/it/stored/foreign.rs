@@ -7,14 +7,14 @@ use std::process::Command;
 
 use glomer_test_support::{Sandbox, stdout};
 
-use super::stores::{WHOLE, between, unpack};
+use super::stores::{WHOLE, unpack};
 
 const RUN: &str = "store/broadcast/lost";
 const NOTES: &str = "<main>my notes";
 
 /// Marks the page, and presses its button *Run it and compare*. The mark is not in this text.
 const SCRIPT: &str = "document.documentElement.dataset.foreign=`ran`;fetch(`/what-if`,{method:`POST`,\
-    body:new URLSearchParams({token:document.querySelector(`meta[name=glomer-serve]`).content,\
+    body:new URLSearchParams({token:globalThis.links?.token,\
     run:location.pathname,change:`drop:n0:n1:1`})})";
 const MARK: &str = "data-foreign=\"ran\"";
 
@@ -80,7 +80,12 @@ fn add_scripts_and_links(sandbox: &Sandbox) {
         ),
         (&["latency.svg", "rate.svg", "other.svg"], &svg),
         (
-            &["messages/7.js", "other.js", "node-logs/other.states.js"],
+            &[
+                "messages/7.js",
+                "other.js",
+                "links.js",
+                "node-logs/other.states.js",
+            ],
             SCRIPT,
         ),
     ] {
@@ -156,15 +161,12 @@ fn serve_sends_no_stored_page_or_script() {
         add_scripts_and_links(&sandbox);
         let server = sandbox.serve("store");
         let files = "index.html smallest/index.html compare.html live/index.html explained/index.html \
-                     other.html other.HTM node-logs/n1.log latency.svg other.svg messages/7.js other.js \
+                     other.html other.HTM node-logs/n1.log latency.svg other.svg messages/7.js other.js links.js \
                      node-logs/other.states.js node-logs/n0.states.js";
         for is_running in [false, true] {
             if is_running {
-                fs::write(
-                    sandbox.path(RUN).join("running"),
-                    std::process::id().to_string(),
-                )
-                .unwrap();
+                sandbox.write(&format!("{RUN}/running"), "");
+                sandbox.write(&format!("{RUN}/unfinished"), std::process::id().to_string());
             }
             for file in files.split(' ') {
                 let answer = server.get(&format!("/broadcast/lost/{file}"));
@@ -210,8 +212,7 @@ fn the_button_starts_a_program_only_after_the_user_has_seen_it() {
     for store in WHOLE {
         let sandbox = with_their_program(store);
         let server = sandbox.serve("store");
-        let page = server.get("/broadcast/lost/index.html");
-        let token = between(&page, "name=\"glomer-serve\" content=\"", "\"");
+        let token = server.token();
         let form = format!("token={token}&run=/broadcast/lost/index.html&change=drop:n0:n1:1");
         let programs = "--bin theirs -- broadcast-does-not-retry";
         for agreed in ["", "&agreed=\"--bin planted -- broadcast-does-not-retry\""] {

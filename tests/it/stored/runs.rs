@@ -149,8 +149,8 @@ fn shrink_finds_the_smallest_run() {
     let (code, text) = sandbox.glomer(&format!("shrink {INVALID} --yes"));
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains(" → 1 operation, 1 fault, on "), "{text}");
-    let page = fs::read_to_string(sandbox.path(INVALID).join("index.html")).unwrap();
-    assert!(page.contains("smallest/index.html"));
+    let links = fs::read_to_string(sandbox.path(INVALID).join("links.js")).unwrap();
+    assert!(links.contains("smallest/index.html"));
 }
 
 /// `glomer` names a file of a newer version in its error, and does not change the run.

@@ -204,8 +204,9 @@ fn serve_lists_and_shows_the_runs_of_commands_and_of_tests() {
                 list.contains(&format!("href=\"{page}\"")),
                 "{page} in {list}"
             );
+            let links = server.get(&page.replace("index.html", "links.js"));
             assert!(
-                server.get(&page).contains(part),
+                (server.get(&page) + &links).contains(part),
                 "{store}: {part} in {page}"
             );
         }

@@ -34,6 +34,7 @@ use crate::command::stored::{self, live};
 use crate::drivers::terminal::print;
 use crate::report::address;
 use crate::report::compare::{self, ComparedRun};
+use crate::report::links::{self, Links};
 
 /// The options of `glomer serve`.
 #[derive(Clone, Debug, clap::Args)]
@@ -143,6 +144,13 @@ impl Site<'_> {
             "/favicon.ico" => return Ok(responses::empty(StatusCode::NO_CONTENT)),
             _ => {}
         }
+        if let Some((dir, links::FILE)) = path.rsplit_once('/') {
+            let links = self
+                .in_store(dir)
+                .map_or(Links::default(), |dir| stored::page::links(&dir));
+            let script = links.served(self.guard.token());
+            return Ok(responses::built(Some("js"), script.into_bytes().into()));
+        }
         if let Some(response) = self.live(path)? {
             return Ok(response);
         }
@@ -215,18 +223,9 @@ impl Site<'_> {
         }
         let content = self.pages.file(&dir, file)?;
         Ok(match file.rsplit('.').next() {
-            Some("html") => self.run_page(&String::from_utf8_lossy(&content)),
+            Some("html") => html_page(content),
             extension => responses::built(extension, content),
         })
-    }
-
-    /// Returns the response with a page that this server built. The page gets the token for forms, and a link to
-    /// the list.
-    fn run_page(&self, html: &str) -> Response {
-        let meta = html! { meta name="glomer-serve" content=(self.guard.token()); };
-        let html = html.replacen("<head>", &format!("<head>{}", meta.into_string()), 1);
-        let brand = "<p class=\"brand\">";
-        html_page(html.replacen(brand, &format!("{brand}<a href=\"/\">All runs</a> / "), 1))
     }
 
     /// Returns the response for the page of a run that has not ended, or that has just ended.
@@ -253,18 +252,17 @@ impl Site<'_> {
             )));
         }
         // While new data replaces the last, there is none.
-        let html = match self
+        let page = self
             .in_store(&live)
-            .and_then(|dir| self.pages.file(&dir, "index.html"))
-        {
-            Ok(page) => String::from_utf8_lossy(&page).into_owned(),
-            Err(_) => responses::document(
-                "Running",
-                &html! { p { "Waiting for the messages of the run. This page shows the run as soon as it can." } },
-            ),
-        };
-        let reload = "<head><meta http-equiv=\"refresh\" content=\"2\">";
-        Ok(Some(self.run_page(&html.replacen("<head>", reload, 1))))
+            .and_then(|dir| self.pages.file(&dir, "index.html"));
+        let page = page.unwrap_or_else(|_| {
+            let main = html! {
+                p { "Waiting for the messages of the run. This page shows them as soon as it can." }
+                p { a href="/" { "Back to the list" } }
+            };
+            responses::document("Running", &main).into_bytes().into()
+        });
+        Ok(Some(responses::reloading_page(page)))
     }
 
     /// Returns the page that compares the two runs whose paths are in the query.
@@ -284,21 +282,21 @@ impl Site<'_> {
             let name = list::name(time.unwrap_or_default(), RunSummary::read(&dir).seed);
             // The page loads scripts from this address, so it must not come from the query.
             let folder = self.path_of(&dir)?;
-            let (page, run) = self.pages.build(&dir, false)?;
-            io::Result::Ok((page, run, name, address(&folder)))
+            let (logs, run) = self.pages.load(&dir)?;
+            io::Result::Ok((logs, run, name, address(&folder)))
         };
         let sides = [side(left)?, side(right)?];
         let inputs = sides.each_ref().map(|(_, run, ..)| run.page_input());
         let sides = [0, 1].map(|index| {
-            let (page, _, name, address) = &sides[index];
+            let (logs, _, name, address) = &sides[index];
             ComparedRun {
                 input: &inputs[index],
-                dir: page.path(),
+                dir: logs.path(),
                 name,
                 address,
             }
         });
-        Ok(self.run_page(&compare::page("Two runs side by side", sides)?))
+        Ok(html_page(compare::page("Two runs side by side", sides)?))
     }
 
     /// Returns the path under which the server has a directory of the store, with a slash at its end.

@@ -8,12 +8,11 @@ use std::time::SystemTime;
 use std::{fs, io};
 
 use glomer_engine::internal::Workloads;
-use glomer_test::internal::stored::folder;
-use glomer_test::internal::stored::summary::RunSummary;
+use glomer_test::internal::stored::folder::{self, NODE_LOGS};
 use tempfile::TempDir;
 
 use crate::command::stored::page::PageOf;
-use crate::command::stored::{StoredRun, page_cache};
+use crate::command::stored::{StoredRun, load, page_cache};
 use crate::report::compare;
 
 /// Size of the files in memory, in bytes, above which the oldest page is dropped.
@@ -56,8 +55,9 @@ impl<'a> Pages<'a> {
     /// If the run cannot be read, or its pages have no such file.
     pub(super) fn file(&self, dir: &Path, file: &str) -> io::Result<Arc<[u8]>> {
         // The cache may drop a page at any time.
-        if let Some(Ok(content)) = page_cache::find(dir).map(|copy| self.cached(dir, &copy, file)) {
-            return Ok(content.into());
+        if let Some(Ok(Some(content))) = page_cache::find(dir).map(|copy| folder::read(&copy, file))
+        {
+            return Ok(content.into_bytes().into());
         }
         let source = Source::new(dir, file == compare::FILE)?;
         let built = || self.built.lock().unwrap_or_else(PoisonError::into_inner);
@@ -66,14 +66,14 @@ impl<'a> Pages<'a> {
             found.ok_or_else(|| {
                 io::Error::new(
                     io::ErrorKind::NotFound,
-                    "the page of the run has no such file",
+                    format!("The page of the run has no file {file}."),
                 )
             })
         };
         if let Some(page) = built().iter().find(|page| page.source == source) {
             return of_page(page);
         }
-        let (folder, _) = self.build(dir, source.is_comparison)?;
+        let folder = self.build(dir, source.is_comparison)?;
         let mut files = HashMap::new();
         for name in page_cache::page_files(folder.path())? {
             let content = fs::read(folder.path().join(&name))?;
@@ -100,50 +100,38 @@ impl<'a> Pages<'a> {
         found
     }
 
-    /// Returns a file from `cached`, the folder with a copy of the page of the run in `dir`.
-    fn cached(&self, dir: &Path, cached: &Path, file: &str) -> io::Result<Vec<u8>> {
-        let content = folder::read(cached, file)?.ok_or(io::ErrorKind::NotFound)?;
-        if file != "index.html" {
-            return Ok(content.into_bytes());
-        }
-        // Related runs may be newer than the copy.
+    /// Reads the run in `dir`, and unpacks its logs into a temporary folder.
+    ///
+    /// # Errors
+    /// If the run cannot be read.
+    pub(super) fn load(&self, dir: &Path) -> io::Result<(TempDir, StoredRun)> {
+        let _building = self.building.lock().unwrap_or_else(PoisonError::into_inner);
         let folder = TempDir::with_prefix("glomer-")?;
-        let page = folder.path().join(file);
-        folder::write(&page, &content)?;
-        let changes = RunSummary::read(dir).case.unwrap_or_default().what_if;
-        self.page_of(dir, &folder).link_related(&changes)?;
-        fs::read(page)
-    }
-
-    fn page_of<'p>(&'p self, dir: &'p Path, folder: &'p TempDir) -> PageOf<'p> {
-        PageOf {
+        let run = load(
             dir,
-            into: folder.path(),
-            to_run: dir,
-            workloads: self.workloads,
-        }
+            None,
+            self.workloads,
+            Some(&folder.path().join(NODE_LOGS)),
+        )?;
+        Ok((folder, run))
     }
 
     /// Writes the page of the run in `dir` to a temporary folder, perhaps with the page that compares the
     /// run with its original.
-    ///
-    /// # Errors
-    /// If the run cannot be read, or the page cannot be written.
-    pub(super) fn build(
-        &self,
-        dir: &Path,
-        with_comparison: bool,
-    ) -> io::Result<(TempDir, StoredRun)> {
+    fn build(&self, dir: &Path, with_comparison: bool) -> io::Result<TempDir> {
         let _building = self.building.lock().unwrap_or_else(PoisonError::into_inner);
         let folder = TempDir::with_prefix("glomer-")?;
-        let page = self.page_of(dir, &folder);
+        let page = PageOf {
+            dir,
+            into: folder.path(),
+            to_run: dir,
+            workloads: self.workloads,
+        };
         let run = page.write(None)?;
         if with_comparison {
-            page.write_comparison(&run)?
-        } else {
-            page.link_related(&run.report.case.what_if)?
+            page.write_comparison(&run)?;
         }
-        Ok((folder, run))
+        Ok(folder)
     }
 }
 

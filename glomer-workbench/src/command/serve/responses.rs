@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use hyper::StatusCode;
 use hyper::header::{
-    ALLOW, CONTENT_SECURITY_POLICY, CONTENT_TYPE, HeaderValue, LOCATION, X_CONTENT_TYPE_OPTIONS,
+    ALLOW, CONTENT_SECURITY_POLICY, CONTENT_TYPE, HeaderValue, LOCATION, REFRESH,
+    X_CONTENT_TYPE_OPTIONS,
 };
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 
@@ -39,8 +40,15 @@ pub(super) fn document(title: &str, main: &Markup) -> String {
 }
 
 /// Returns the response with a page that the server built. Other sites cannot embed the page.
-pub(super) fn html_page(text: String) -> Response {
-    typed(Body::bytes(text), "text/html", "frame-ancestors 'self'")
+pub(super) fn html_page(page: impl AsRef<[u8]> + 'static) -> Response {
+    typed(Body::bytes(page), "text/html", "frame-ancestors 'self'")
+}
+
+/// Returns the response with a page that the browser loads again and again.
+pub(super) fn reloading_page(page: Arc<[u8]>) -> Response {
+    let mut response = html_page(page);
+    response.headers_mut().insert(REFRESH, header("2"));
+    response
 }
 
 /// Returns the response with a script or a picture that the server built.
@@ -115,6 +123,8 @@ fn typed(body: Body, kind: &str, policy: &str) -> Response {
     let headers = response.headers_mut();
     headers.insert(CONTENT_TYPE, header(&format!("{kind}; charset=utf-8")));
     headers.insert(X_CONTENT_TYPE_OPTIONS, header("nosniff"));
+    // A page on another port of this host has the cookie, and must not load the script with the token.
+    headers.insert("cross-origin-resource-policy", header("same-origin"));
     headers.insert(CONTENT_SECURITY_POLICY, header(policy));
     response
 }

@@ -20,18 +20,7 @@ use glomer_test::internal::stored::folder::{self, SCHEDULE};
 use glomer_test::internal::stored::summary::RunSummary;
 
 pub(super) use self::load::{StoredRun, load, recheck};
-
-/// Returns whether `dir` has the files of a run, including a Maelstrom run or a damaged one.
-pub(super) fn is_run(dir: &Path) -> bool {
-    let files = [
-        RunSummary::FILE,
-        SCHEDULE,
-        glomer_test::internal::report::results::FILE,
-        "history.edn",
-        "history.jsonl",
-    ];
-    files.iter().any(|file| dir.join(file).is_file()) || folder::is_unfinished(dir)
-}
+pub(super) use crate::report::store::{has_related, is_run};
 
 /// Checks that the argument of this subcommand is a folder.
 pub(super) fn require_folder(dir: &Path, command: &str) -> io::Result<()> {
@@ -51,13 +40,4 @@ pub(super) fn require_folder(dir: &Path, command: &str) -> io::Result<()> {
 /// Returns whether `glomer test` or a `Test` stored the run in `dir`.
 pub(super) fn is_scheduled(dir: &Path) -> bool {
     dir.join(SCHEDULE).exists() || RunSummary::read(dir).case.is_some()
-}
-
-/// Returns whether the run in `dir` has another run in the folder with this name.
-pub(super) fn has_related(dir: &Path, name: &str) -> bool {
-    // The replay of a smallest run has only its schedule there.
-    let files = [RunSummary::FILE, "history.edn"].map(|file| Path::new(name).join(file));
-    files
-        .iter()
-        .any(|file| folder::has_file(dir, file).unwrap_or(false))
 }

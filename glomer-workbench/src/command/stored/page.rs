@@ -5,16 +5,15 @@ use std::io;
 use std::os::unix::fs::symlink;
 use std::path::Path;
 
-use glomer_engine::faults::MessageChange;
 use glomer_engine::internal::Workloads;
 use glomer_test::internal::stored::folder::{NODE_LOGS, SMALLEST};
 use glomer_test::internal::stored::save;
 use glomer_test::internal::stored::summary::RunSummary;
-use maud::html;
 
-use super::{StoredRun, has_related, is_run, load, settings};
+use super::{StoredRun, has_related, load, settings};
+use crate::report;
 use crate::report::compare::{self, ORIGINAL};
-use crate::report::{self};
+use crate::report::links::Links;
 
 /// The folder of a stored run, and the one for its page.
 #[derive(Clone, Copy)]
@@ -27,7 +26,7 @@ pub(in crate::command) struct PageOf<'a> {
 }
 
 impl PageOf<'_> {
-    /// Reads the run and writes its page, without links to related runs. `workload` is for a run that
+    /// Reads the run and writes its page. `workload` is for a run that
     /// does not name its own.
     ///
     /// # Errors
@@ -43,6 +42,7 @@ impl PageOf<'_> {
             symlink(self.to_run.join(&file), self.into.join(&file))?;
         }
         report::write(self.into, &run.page_input())?;
+        links(self.dir).write(self.into)?;
         Ok(run)
     }
 
@@ -65,8 +65,7 @@ impl PageOf<'_> {
         if !has_related(self.dir, SMALLEST) {
             return Ok(());
         }
-        let smallest = self.write_within(SMALLEST)?;
-        report::link_smallest(self.into, &smallest.report.run.schedule.size())
+        self.write_within(SMALLEST).map(drop)
     }
 
     /// Writes the page that compares `run`, which has changed messages, with its original. Does nothing
@@ -84,34 +83,14 @@ impl PageOf<'_> {
         let changes = &run.report.case.what_if;
         compare::write(self.into, &inputs, changes, warning.as_deref()).map(drop)
     }
+}
 
-    /// Adds links to the pages of related runs, for a server that builds each page on request.
-    /// `changes` are those of `--what-if`.
-    ///
-    /// # Errors
-    /// If the page cannot be written.
-    pub(in crate::command) fn link_related(&self, changes: &[MessageChange]) -> io::Result<()> {
-        let link = |before: &str, address: &str, text: &str| {
-            let link = html! { p { (before) a href=(address) { (text) } } };
-            report::add_link(self.into, &link.into_string())
-        };
-        if has_related(self.dir, ORIGINAL) {
-            let question = compare::question(changes) + " ";
-            link(&question, compare::FILE, "Compare both runs")?;
-        }
-        if self.dir.parent().is_some_and(is_run) {
-            if self.dir.ends_with(ORIGINAL) {
-                link("", "../compare.html", "Compare both runs")?;
-            } else if self.dir.ends_with(SMALLEST) {
-                link("", "../index.html", "The whole run")?;
-            }
-        }
-        if has_related(self.dir, SMALLEST) {
-            // The page of the smallest run shows the error.
-            let schedule = settings::schedule(&self.dir.join(SMALLEST));
-            let size = schedule.map_or_else(|_| "damaged".to_owned(), |stored| stored.size());
-            report::link_smallest(self.into, &size)?;
-        }
-        Ok(())
-    }
+/// Returns the links of the stored run in `dir`.
+pub(in crate::command) fn links<'a>(dir: &Path) -> Links<'a> {
+    let size = has_related(dir, SMALLEST).then(|| {
+        // The page of the smallest run shows the error.
+        let schedule = settings::schedule(&dir.join(SMALLEST));
+        schedule.map_or_else(|_| "damaged".to_owned(), |stored| stored.size())
+    });
+    Links::new(dir, size.as_deref())
 }

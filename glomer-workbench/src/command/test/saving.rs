@@ -27,6 +27,7 @@ use crate::command::terminal::shell::{shell_command, this_program};
 use crate::drivers::disks::Disks;
 use crate::drivers::folders::remove;
 use crate::drivers::node_names;
+use crate::report::links::Links;
 use crate::report::store::RunDir;
 use crate::report::{self, compare};
 
@@ -128,8 +129,19 @@ impl Job<'_> {
         };
 
         let mut original = Report::new(Inquiry::new(original));
-        self.store_within(&mut original, dir.join(compare::ORIGINAL))?;
-        let inputs = [&original, report].map(|run| report::ReportInput::of(run, &[], ""));
+        let original_dir = dir.join(compare::ORIGINAL);
+        self.store_within(&mut original, original_dir.clone())?;
+        for dir in [&dir, &original_dir] {
+            Links::new(dir, None).write(dir)?;
+        }
+        let replays = [
+            self.shared_command(&original, &original_dir),
+            self.shared_command(report, &dir),
+        ];
+        let inputs = [
+            report::ReportInput::of(&original, &[], &replays[0]),
+            report::ReportInput::of(report, &[], &replays[1]),
+        ];
         let difference = compare::write(&dir, &inputs, &self.case.what_if, warning.as_deref())?;
         let lines: Vec<String> = warning.into_iter().chain([difference]).collect();
         Ok((dir, Some(lines.join("\n"))))
@@ -209,6 +221,16 @@ impl Job<'_> {
         command(report, &report.case, dir, &self.kept_options)
     }
 
+    /// Returns that command for a page, without the arguments of the nodes.
+    fn shared_command(&self, report: &Trial, dir: &Path) -> String {
+        let mut shared = report.case.shareable();
+        // Only the schedule has the rules of a challenge.
+        if self.challenge.get().is_some() {
+            shared.schedule.get_or_insert_default();
+        }
+        command(report, &shared, dir, &self.kept_options)
+    }
+
     /// Returns the command that repeats the challenge of a run, if it has one.
     pub(crate) fn challenge_command(&self, case: &Case) -> Option<String> {
         challenge::command(self.challenge.get()?, case, &self.kept_options)
@@ -221,11 +243,6 @@ impl Job<'_> {
         comparison_warning: Option<String>,
         files: Files,
     ) -> io::Result<()> {
-        let mut shared = report.case.shareable();
-        // Only the schedule has the rules of a challenge.
-        if self.challenge.get().is_some() {
-            shared.schedule.get_or_insert_default();
-        }
         let summary = RunSummary {
             comparison_warning,
             directory: env::current_dir().ok().map(|dir| dir.display().to_string()),
@@ -233,8 +250,8 @@ impl Job<'_> {
             search: self.jobs.map(|_| self.case.options()),
             ..RunSummary::from_run(report, report.case.listed(&report.plan))
         };
-        let replay = command(report, &shared, dir, &self.kept_options);
-        let challenge = self.challenge_command(&shared);
+        let replay = self.shared_command(report, dir);
+        let challenge = self.challenge_command(&report.case.shareable());
         save::report(dir, report, &summary, &replay, challenge.as_deref(), files)?;
         page_cache::keep(dir);
         Ok(())

@@ -4,17 +4,15 @@
 
 mod difference;
 
+use std::io;
 use std::path::Path;
-use std::{fs, io};
 
 use glomer_checkers_core::internal::listed;
 use glomer_engine::faults::MessageChange;
 use glomer_test::internal::stored::folder;
 use maud::{DOCTYPE, Markup, PreEscaped, html};
-use serde::Deserialize;
 
-use super::stored::data;
-use super::{ReportInput, STYLE, lamport, playback};
+use super::{PageData, ReportInput, STYLE, lamport, links, playback};
 
 /// Name of the page, beside the run with changed messages.
 pub(crate) const FILE: &str = "compare.html";
@@ -23,8 +21,7 @@ pub(crate) const ORIGINAL: &str = "original";
 
 const SCRIPT: &str = include_str!("compare.js");
 const COMPARE_STYLE: &str = include_str!("compare.css");
-/// Names of the data on a page. The new page adds a prefix for each run.
-const DATA: [&str; 3] = ["messages-head", "messages-part", "scene"];
+/// The prefixes of the ids of the runs' data.
 const PREFIXES: [&str; 2] = ["left-", "right-"];
 /// The meaning of orange.
 const DIFFERENCE: &str = "first difference";
@@ -34,29 +31,20 @@ const DIFFERENCE: &str = "first difference";
 pub struct ComparedRun<'a> {
     /// Name of the run for the user.
     pub name: &'a str,
-    /// The data from which its page was written.
+    /// The data of the run.
     pub input: &'a ReportInput<'a>,
-    /// Folder with the page of the run.
+    /// Folder with the logs of the run. It gets the files that the page loads.
     pub dir: &'a Path,
     /// Address of that folder relative to the new page, with a slash at its end.
     pub address: &'a str,
 }
 
-/// The data about a run on its page.
-#[derive(Deserialize)]
-struct About {
-    workload: String,
-    verdict: String,
-    reason: Option<String>,
-    warnings: Vec<String>,
-}
-
 /// Writes the page that compares the run in `dir`, which has changed messages, with the original
-/// run in its folder [`ORIGINAL`]. Links the page with those of the runs. `warning` says why the
+/// run in its folder [`ORIGINAL`]. `warning` says why the
 /// original run is not the expected one. Returns the first difference in a sentence.
 ///
 /// # Errors
-/// If a page cannot be read or written.
+/// If a run cannot be read, or a file cannot be written.
 pub(crate) fn write(
     dir: &Path,
     [original, changed]: &[ReportInput<'_>; 2],
@@ -81,10 +69,6 @@ pub(crate) fn write(
     let question = question(changes);
     let (page, difference) = page_of(&question, &runs, warning)?;
     folder::write(&dir.join(FILE), &page)?;
-    for (dir, address) in [(dir, FILE), (&original_dir, "../compare.html")] {
-        let link = html! { p { (question) " " a href=(address) { "Compare both runs" } } };
-        super::add_link(dir, &link.into_string())?;
-    }
     Ok(difference)
 }
 
@@ -105,23 +89,9 @@ pub(crate) fn question(changes: &[MessageChange]) -> String {
 /// Returns the page that shows these runs under a title.
 ///
 /// # Errors
-/// If the page of a run cannot be read.
+/// If a run cannot be read, or a file cannot be written.
 pub fn page(title: &str, runs: [ComparedRun<'_>; 2]) -> io::Result<String> {
     page_of(title, &runs, None).map(|(page, _)| page)
-}
-
-/// Returns the page of a run, and the data on it under the names in [`DATA`].
-fn data_of(run: &ComparedRun<'_>) -> io::Result<[String; 3]> {
-    let html = fs::read_to_string(run.dir.join("index.html"))
-        .map_err(|error| io::Error::new(error.kind(), format!("{}: {error}", run.name)))?;
-    let found = DATA.map(|name| data(&html, name).map(str::to_owned));
-    let [Some(head), Some(part), Some(scene)] = found else {
-        return Err(io::Error::other(format!(
-            "{}: the page lacks its data",
-            run.name
-        )));
-    };
-    Ok([head, part, scene])
 }
 
 /// Returns the page and its sentence on the first difference.
@@ -130,21 +100,21 @@ fn page_of(
     runs: &[ComparedRun<'_>; 2],
     warning: Option<&str>,
 ) -> io::Result<(String, String)> {
-    let data = [data_of(&runs[0])?, data_of(&runs[1])?];
+    let mut data = Vec::new();
+    for (run, prefix) in runs.iter().zip(PREFIXES) {
+        data.push(PageData::new(lamport::MAX_BYTES, run.dir, run.input)?.view(prefix));
+    }
     let difference = difference::first(runs)?;
     let step = difference.as_ref().map(|difference| difference.step);
     let steps = (difference.as_ref()).map(|first| format!("{} {}", first.steps[0], first.steps[1]));
-    let said = difference.map_or_else(
-        || "Both runs have the same messages.".to_owned(),
-        |difference| difference.text,
-    );
-    let mut headings = Vec::new();
-    let mut workloads = Vec::new();
-    for (run, [.., scene]) in runs.iter().zip(&data) {
-        let about: About = serde_json::from_str(scene).map_err(io::Error::other)?;
-        headings.push(heading(run, &about));
-        workloads.push(about.workload);
-    }
+    let said = match difference {
+        Some(difference) => difference.text,
+        None if runs[0].input.journal.count() == 0 => {
+            "Neither run has messages to compare.".to_owned()
+        }
+        None => "Both runs have the same messages.".to_owned(),
+    };
+    let mut workloads = runs.map(|run| run.input.workload.name()).to_vec();
     workloads.dedup();
     let page = html! {
         (DOCTYPE)
@@ -171,21 +141,18 @@ fn page_of(
                             @if let Some(step) = step { " " a href={ "#moment-" (step) } { "Show it" } }
                         }
                         div.films {
-                            @for heading in &headings { div.film { (heading) (playback::stage()) } }
+                            @for run in runs { div.film { (heading(run)) (playback::stage()) } }
                         }
                         (playback::stage_legend(DIFFERENCE))
                         (playback::controls(DIFFERENCE))
                         (playback::follow())
                         div.details {
-                            @for _ in &headings { div { (playback::followed()) (playback::inspector()) } }
+                            @for _ in runs { div { (playback::followed()) (playback::inspector()) } }
                         }
                     }
                 }
-                @for (prefix, data) in PREFIXES.iter().zip(&data) {
-                    @for (name, json) in DATA.iter().zip(data) {
-                        script id={ (prefix) (name) } type="application/json" { (PreEscaped(json)) }
-                    }
-                }
+                @for data in &data { (data) }
+                script src=(links::FILE) {}
                 script { (PreEscaped(lamport::READER)) (PreEscaped(playback::SCRIPT)) (PreEscaped(SCRIPT)) }
             }
         }
@@ -193,12 +160,17 @@ fn page_of(
     Ok((page.into_string(), said))
 }
 
-fn heading(run: &ComparedRun<'_>, about: &About) -> Markup {
+fn heading(run: &ComparedRun<'_>) -> Markup {
+    let results = run.input.results;
+    let verdict = run.input.verdict();
     html! {
-        div class=(about.verdict) data-folder=(run.address) {
-            h2 { a href={ (run.address) "index.html" } { (run.name) } " " span.badge { (about.verdict) } }
-            p.reason { @if let Some(reason) = &about.reason { (reason) } }
-            @for warning in &about.warnings { p.warning { "Warning: " (warning) } }
+        div class=(verdict) data-caveat[results.caveat.is_some()] data-folder=(run.address) {
+            h2 { a href={ (run.address) "index.html" } { (run.name) } " " span.badge { (verdict) } }
+            p.reason {
+                @if results.caveat.is_some() { (run.input.closing()) }
+                @else if let Some(reason) = results.why.reasons().first() { (reason.headline()) }
+            }
+            @for warning in &results.warnings { p.warning { "Warning: " (warning) } }
         }
     }
 }

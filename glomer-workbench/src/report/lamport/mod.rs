@@ -19,7 +19,6 @@ use std::{io, iter};
 use glomer_checkers_core::internal::{ReasonExt, Subject};
 use glomer_checkers_core::verdict::Reason;
 use glomer_engine::internal::engine::journal::{Journal, NetEvent};
-use glomer_engine::internal::period::FaultPeriod;
 use glomer_runtime::driver::{is_client, is_service};
 use glomer_test::internal::explanation::index::journal_body::JournalBody;
 use glomer_test::internal::explanation::trail::{Event, Row};
@@ -193,29 +192,28 @@ impl<'a> Head<'a> {
     }
 }
 
-/// Returns the diagram of a journal, and marks the messages of these reasons. `write` writes the
+/// Returns the diagram of a run, and marks the messages of its reasons. `write` writes the
 /// files beside the page, which have a name and a content. If they would exceed `max_bytes` bytes,
 /// the files with the failed turn and with the messages of the reasons come first.
 ///
 /// # Errors
 /// If `write` fails.
 pub(super) fn diagram(
-    journal: &Journal,
-    faults: &[FaultPeriod],
-    reasons: &[Reason],
-    sliced: &[u64],
-    failed: Option<&FailedTurn>,
+    run: &ReportInput<'_>,
     max_bytes: u64,
     mut write: impl FnMut(&str, &str) -> io::Result<()>,
 ) -> io::Result<Diagram> {
+    let journal = run.journal;
+    let reasons = run.results.why.reasons();
+    let failed = run.failed.as_ref();
     let lines = reasons.iter().flat_map(Reason::lines_with_subjects);
     let named =
         lines.flat_map(|(_, subjects)| subjects.iter().filter_map(|subject| subject.message()));
-    let cited = reasons.iter().flat_map(Reason::messages).chain(sliced);
+    let cited = reasons.iter().flat_map(Reason::messages).chain(&run.sliced);
     let handled = failed.and_then(|turn| turn.message);
     let marked: Vec<u64> = named.chain(cited.copied()).chain(handled).collect();
     let of_nodes = node_events::from_journal(journal, failed);
-    let survey = Survey::new(journal, &of_nodes, faults, &marked);
+    let survey = Survey::new(journal, &of_nodes, journal.faults(), &marked);
     let wanted = survey.fitting(&marked, max_bytes);
     let mut first = Default::default();
     arrows::write(journal, &survey, &wanted, |number, texts| {
@@ -397,11 +395,11 @@ impl Diagram {
         }
     }
 
-    /// Returns the data for the scripts.
-    pub(super) fn data(&self) -> Markup {
+    /// Returns the data for the scripts, in elements whose ids have this prefix.
+    pub(super) fn data(&self, prefix: &str) -> Markup {
         html! {
-            script #messages-head type="application/json" { (PreEscaped(&self.head)) }
-            script #messages-part type="application/json" { (PreEscaped(json(&self.first))) }
+            script id={ (prefix) "messages-head" } type="application/json" { (PreEscaped(&self.head)) }
+            script id={ (prefix) "messages-part" } type="application/json" { (PreEscaped(json(&self.first))) }
         }
     }
 }

@@ -5,6 +5,15 @@ function element(tag, textContent, className = "") {
   return Object.assign(document.createElement(tag), { textContent, className });
 }
 
+function link(text, href) {
+  return Object.assign(element("a", text), { href });
+}
+
+// On a page of `glomer serve`, adds the link to its list. `links.js` beside the page sets `links`.
+function linkServer() {
+  if (globalThis.links?.token) document.querySelector(".brand").prepend(link("All runs", "/"), " / ");
+}
+
 // A button that copies the string that `shown` displays. Browsers may refuse, and then select it.
 function copyButton(shown, text = "Copy") {
   const button = Object.assign(element("button", text), { type: "button" });
@@ -43,7 +52,7 @@ function withChange(replay, change) {
 }
 
 function rerun(change, folder) {
-  const token = document.querySelector("meta[name=glomer-serve]")?.content;
+  const token = globalThis.links?.token;
   if (!token) return [];
   const form = Object.assign(document.createElement("form"), { method: "post", action: "/what-if" });
   const run = new URL(`${folder}index.html`, location).pathname;

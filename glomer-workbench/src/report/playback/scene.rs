@@ -11,7 +11,6 @@ use glomer_engine::internal::period::{Change, FaultPeriod};
 use glomer_test::internal::explanation::index::fields::ValueFields;
 use glomer_test::internal::report::diagram::words;
 use glomer_test::internal::stored::page_input::ReportInput;
-use maud::{Markup, PreEscaped, html};
 use serde::Serialize;
 
 use super::labels::label;
@@ -45,8 +44,6 @@ const COLUMNS: usize = 300;
 /// The data that the scripts need besides the messages. Times are in ns.
 #[derive(Serialize)]
 struct Scene<'a> {
-    workload: &'a str,
-    verdict: String,
     /// The time of the last event or operation.
     end: i64,
     /// The time at which the main phase ended, if the run continued after it.
@@ -61,9 +58,6 @@ struct Scene<'a> {
     has_later: bool,
     /// The steps of the messages that the explanation cites, with their times.
     marks: &'a [(usize, i64)],
-    /// The first reason why the run is not valid, or the closing line with its caveat.
-    reason: Option<String>,
-    warnings: &'a [String],
     /// The step at which the page opens, unless it has a conflict.
     opening: Option<usize>,
     conflict: &'a [usize],
@@ -118,7 +112,7 @@ struct Operation<'a>(
     String,
 );
 
-/// Returns the data as an element of the page. `dir` has the logs.
+/// Returns the data as JSON. `dir` has the logs.
 ///
 /// # Errors
 /// If a log cannot be read.
@@ -127,10 +121,9 @@ pub(in crate::report) fn scene(
     run: &ReportInput<'_>,
     operations: &[Pair<'_>],
     clients: &ClientNames,
-    faults: &[FaultPeriod],
     diagram: &Diagram,
     opening: &Opening<'_>,
-) -> io::Result<Markup> {
+) -> io::Result<String> {
     let paths = run.logs()?;
     let first = run.results.why.reasons().first();
     let missing = first.and_then(|reason| Some(reason.missing()?.0));
@@ -152,21 +145,14 @@ pub(in crate::report) fn scene(
         )?;
     }
     let scene = Scene {
-        workload: run.workload.name(),
-        verdict: run.results.validity.to_string(),
         end,
         main_phase_end: run.main_phase_end,
-        faults: faults.iter().map(fault).collect(),
+        faults: run.journal.faults().iter().map(fault).collect(),
         operations: chosen,
         activity: activity(operations, end),
         whole_until: until(MAX_OPERATIONS),
         has_later: !later.is_empty(),
         marks: &diagram.marks,
-        reason: match run.results.caveat {
-            Some(_) => Some(run.closing()),
-            None => first.map(|reason| reason.headline().to_owned()),
-        },
-        warnings: &run.results.warnings,
         opening: opening.event.map(|(step, _)| step),
         conflict: opening.conflict,
         opening_at: opening.turn,
@@ -182,7 +168,7 @@ pub(in crate::report) fn scene(
         logs: logs::timed(dir, &paths, opening.time(operations))?,
         states: states::copy(dir, &paths)?,
     };
-    Ok(html! { script #scene type="application/json" { (PreEscaped(json(&scene))) } })
+    Ok(json(&scene))
 }
 
 /// Returns the numbers of operations by outcome in equal parts of the time up to `end`. Returns nothing if

@@ -190,7 +190,7 @@ fn a_valid_run_has_no_problems_and_an_aborted_run_has_one() {
         parts.results = "{:valid? :unknown}".to_string();
         parts.problem = Some("n1 wrote no JSON: <oops>".to_string());
     }));
-    assert_eq!(texts(&cut, "h1"), ["broadcast unknown"]);
+    assert_eq!(texts(&cut, "h1"), ["broadcast not completed"]);
     assert_eq!(texts(&cut, ".problem pre"), ["n1 wrote no JSON: <oops>"]);
 }
 
@@ -277,12 +277,15 @@ fn the_page_loads_nothing_and_escapes_values() {
     let page = page(&report);
     assert_eq!(
         all(&page, "script").len(),
-        4,
-        "the scripts of the page, and its data"
+        5,
+        "the scripts of the page, its links, and its data"
     );
-    assert_eq!(texts(&page, "title"), ["broadcast: invalid · glomer"]);
+    assert_eq!(texts(&page, "title"), ["broadcast: not completed · glomer"]);
     assert!(all(&page, "u, i, td script").is_empty());
-    let loading = all(&page, "[src], link, img, iframe, object, form[action]");
+    let loading = all(
+        &page,
+        "[src]:not([src='links.js']), link, img, iframe, object, form[action]",
+    );
     assert!(loading.is_empty(), "{loading:?}");
     for link in all(&page, "a") {
         let href = link.attr("href").unwrap();

@@ -259,15 +259,15 @@ fn the_page_of_a_failed_test_has_commands_for_cargo_test() {
     assert_eq!(results, [json!(command)]);
 }
 
-/// `glomer serve` adds its secret to the page.
+/// `glomer serve` has its secret in a script beside the page.
 #[test]
 fn a_page_of_the_server_has_a_button_that_runs_the_change() {
     let report = Report::with(|parts| {
         parts.is_virtual = true;
     });
     let file = report.0.path().join("index.html");
-    let secret = "<head><meta name=\"glomer-serve\" content=\"secret\">";
-    fs::write(&file, report.file("index.html").replace("<head>", secret)).unwrap();
+    let script = r#"globalThis.links = {"related": [], "token": "secret"}"#;
+    fs::write(file.with_file_name("links.js"), script).unwrap();
     let script = "await until(() => /event 8/.test(find('.now').value));
         find('.flight').dispatchEvent(new window.MouseEvent('click', { bubbles: true }));
         const form = find('.changes form');

@@ -331,7 +331,7 @@ fn runs_that_fail_in_the_same_way_have_one_card() {
     // The card shows the run that has a shrunk run.
     assert!(list[1].contains("The smallest run"), "{list:?}");
     assert!(
-        list[1].ends_with("2 other runs failed in the same way: seed 2 seed 1"),
+        list[1].ends_with("2 other runs failed in the same way 2026-01-03 00:00:02, seed 2 2026-01-03 00:00:01, seed 1"),
         "{list:?}"
     );
 }
@@ -454,12 +454,7 @@ fn a_run_has_a_page_before_it_ends() {
             break page;
         }
     };
-    for part in [
-        "This run has not ended yet.",
-        "http-equiv=\"refresh\"",
-        "<a href=\"/\">All runs</a>",
-        "messages-head",
-    ] {
+    for part in ["This run has not ended yet.", "Refresh: 2", "messages-head"] {
         assert!(page.contains(part), "{part}");
     }
 
