@@ -144,7 +144,8 @@ fn pages_of_a_test_have_logs_states_and_schedules() {
     ] {
         let read = |file: &str| fs::read_to_string(folder.join(file)).unwrap();
         let page = read("index.html");
-        for part in [link, "dropping ", "messages/n0.states.js"] {
+        assert!(read("links.js").contains(link), "{folder:?}");
+        for part in ["dropping ", "messages/n0.states.js"] {
             assert!(page.contains(part), "{part} in {folder:?}");
         }
         assert!(read("node-logs/n0.states.js").contains("Sieve { lost: 0 }"));

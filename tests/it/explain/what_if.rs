@@ -76,8 +76,8 @@ fn the_explanation_names_the_message_that_would_have_saved_the_run() {
     let page = |name| std::fs::read_to_string(schedule.with_file_name(name)).unwrap();
     let small = page("index.html");
     assert!(small.contains(&format!("class=\"remedy\" data-change=\"{change}\"")));
-    assert!(small.contains("<a href=\"../index.html\">The whole run</a>"));
-    assert!(page("../index.html").contains("<a href=\"smallest/index.html\">The smallest run"));
+    assert!(page("links.js").contains("../index.html"));
+    assert!(page("../links.js").contains("smallest/index.html"));
     let schedule = schedule.to_str().unwrap();
     let (failed, text) = run(&sandbox, "3", &["--schedule", schedule, "--no-shrink"]);
     assert_eq!(failed, Some(1), "{text}");
@@ -108,13 +108,9 @@ fn only_a_page_of_the_server_can_start_a_what_if_run() {
 
     let server = sandbox.serve("store");
     let host = server.address.as_str();
-    let token = |host: &str| {
-        let page = server.ask(&format!("GET {page}"), &format!("Host: {host}\r\n"), "");
-        let (_, rest) = page.split_once("name=\"glomer-serve\" content=\"")?;
-        Some(rest.split('"').next().unwrap().to_owned())
-    };
-    assert_eq!(token("another.example"), None);
-    let token = token(host).expect("the page has a token");
+    let token = server.token();
+    let foreign = server.ask("GET /links.js", "Host: another.example\r\n", "");
+    assert!(!foreign.contains(&token), "{foreign}");
 
     let own = format!("http://{host}");
     // A plus sign in a form stands for a space.
@@ -153,7 +149,6 @@ fn only_a_page_of_the_server_can_start_a_what_if_run() {
         &verdicts[0],
         &verdicts[1],
         "What if message 1 from n0 to n1 had been lost?",
-        "<a href=\"/\">All runs</a>",
     ] {
         assert!(compared.contains(part), "{part}");
     }
