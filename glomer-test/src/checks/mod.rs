@@ -46,6 +46,9 @@ pub struct Arrival {
     pub node: String,
     /// The time in ns.
     pub time: i64,
+    /// The number of the message that brought the value. Earlier versions did not store it.
+    #[serde(default)]
+    pub message: Option<u64>,
 }
 
 /// Returns all findings of a run.

@@ -162,18 +162,21 @@ fn slowest_value(trial: &Trial) -> Option<(String, Arrival)> {
         .first()?
         .get("element")?;
     let path = hops(&trial.run, &trial.plan, value)?;
-    let ((origin, start), later) = path.split_first()?;
-    let later = later
-        .iter()
-        .map(|(node, time)| format!(" → {node} ({} ms)", (time - start) / 1_000_000));
+    let (first, later) = path.split_first()?;
+    let later = later.iter().map(|hop| {
+        format!(
+            " → {} ({} ms)",
+            hop.node,
+            (hop.time - first.time) / 1_000_000
+        )
+    });
     let text = format!(
-        "The slowest value, {value}, took {} to its last node: {origin}{}.",
+        "The slowest value, {value}, took {} to its last node: {}{}.",
         counted(path.len() - 1, "hop"),
+        first.node,
         String::from_iter(later)
     );
-    let (node, time) = path.last()?.clone();
-    let value = value.to_string();
-    Some((text, Arrival { value, node, time }))
+    Some((text, path.last()?.clone()))
 }
 
 fn failed_reads(trial: &Trial) -> usize {

@@ -9,11 +9,12 @@ use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
 
 use super::Messages;
+use crate::checks::Arrival;
 use crate::explanation::index::fields::ValueFields;
 
-/// Returns the nodes on that path, each with the time in ns at which it first got the value. The first one got it from a
+/// Returns the first arrival of the value at each node on that path. The first node got it from a
 /// client. Returns `None` unless messages show the value on its way to every node.
-pub fn hops(run: &Run, plan: &Plan, value: &Edn) -> Option<Vec<(String, i64)>> {
+pub fn hops(run: &Run, plan: &Plan, value: &Edn) -> Option<Vec<Arrival>> {
     let journal = &run.journal;
     let fields = ValueFields::new(plan.workload.value_fields(), journal);
     let wanted = Carried {
@@ -28,7 +29,7 @@ pub fn hops(run: &Run, plan: &Plan, value: &Edn) -> Option<Vec<(String, i64)>> {
     let mut arrivals = Vec::from_iter(arrivals);
     arrivals.sort_by_key(|(time, _)| *time);
 
-    let mut paths: HashMap<&str, Vec<(String, i64)>> = HashMap::new();
+    let mut paths: HashMap<&str, Vec<Arrival>> = HashMap::new();
     for (time, message) in arrivals {
         let dest = &*message.sent.dest;
         if paths.contains_key(dest) {
@@ -39,7 +40,12 @@ pub fn hops(run: &Run, plan: &Plan, value: &Edn) -> Option<Vec<(String, i64)>> {
         } else {
             paths.get(&*message.sent.src)?.clone()
         };
-        path.push((dest.to_owned(), time));
+        path.push(Arrival {
+            value: value.to_string(),
+            node: dest.to_owned(),
+            time,
+            message: Some(message.sent.id),
+        });
         paths.insert(dest, path);
     }
 
@@ -47,5 +53,5 @@ pub fn hops(run: &Run, plan: &Plan, value: &Edn) -> Option<Vec<(String, i64)>> {
     let of_nodes: Vec<_> = of_nodes.collect::<Option<_>>()?;
     of_nodes
         .into_iter()
-        .max_by_key(|path| path[path.len() - 1].1)
+        .max_by_key(|path| path[path.len() - 1].time)
 }
