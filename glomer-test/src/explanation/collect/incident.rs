@@ -93,14 +93,24 @@ pub(crate) fn first_error(run: &Run) -> Option<Incident> {
     let Some(number) = steps.iter().position(|step| step.end >= StepEnd::Panicked) else {
         return run.first_error.clone().or_else(|| first_crash_reply(run));
     };
+    let states = run
+        .first_error
+        .iter()
+        .flat_map(|first| first.states.clone());
+    let mut incident = of_step(run, number);
+    incident.states = states.collect();
+    Some(incident)
+}
 
+/// Returns the step with this number as an incident without states.
+pub(crate) fn of_step(run: &Run, number: usize) -> Incident {
     let Step {
         time,
         node,
         function,
         input,
         ..
-    } = &steps[number];
+    } = &run.journal.steps[number];
     let mut delivered = run
         .journal
         .since(*time)
@@ -109,13 +119,9 @@ pub(crate) fn first_error(run: &Run) -> Option<Incident> {
         Some(event) => Some(describe_message(&event.body, &event.src, function.as_ref())),
         None => input.describe_timer(function.as_ref()),
     };
-    let states = run
-        .first_error
-        .iter()
-        .flat_map(|first| first.states.clone());
-    let mut incident = Incident::new(*time, node.clone(), words, states.collect());
+    let mut incident = Incident::new(*time, node.clone(), words, Vec::new());
     incident.step_number = Some(number);
-    Some(incident)
+    incident
 }
 
 /// Without steps, the first reply with the error `crash` shows the first error, provided that its node sent one such
