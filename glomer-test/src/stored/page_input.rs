@@ -8,11 +8,13 @@ use glomer_engine::internal::AnyWorkload;
 use glomer_engine::internal::drivers::node_errors::NodeErrors;
 use glomer_engine::internal::drivers::run::{Incident, Run, Timing};
 use glomer_engine::internal::engine::journal::Journal;
+use glomer_engine::internal::engine::steps::Step;
 use glomer_runtime::driver::NodeName;
+use glomer_runtime::internal::StepEnd;
 
 use super::folder::NODE_LOGS;
-use crate::checks::FailedCheck;
 use crate::checks::finding::Finding;
+use crate::checks::{Arrival, FailedCheck};
 use crate::explanation::collect::incident;
 use crate::judge::ending::{Ending, Reader};
 use crate::log_files::LOG;
@@ -82,8 +84,45 @@ pub struct FailedTurn {
     pub message: Option<u64>,
     /// The index of the journal's timer that it was running.
     pub timer: Option<usize>,
-    /// Whether an invariant broke, which ends a run. Otherwise, the node reported an error.
-    pub breaks_invariant: bool,
+    /// What went wrong.
+    pub failure: TurnFailure,
+}
+
+/// What went wrong in a turn.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TurnFailure {
+    /// An invariant broke, which ends a run.
+    BrokenInvariant,
+    /// The node reported an error, such as a panic.
+    Error,
+    /// A panic ended the node's process.
+    Exit,
+}
+
+impl FailedTurn {
+    /// `exited` is the node whose process ended the run.
+    fn find(run: &Run, results: &Results, exited: Option<&str>) -> Option<FailedTurn> {
+        let steps = &run.journal.steps;
+        let is_fatal = |step: &Step| step.end == StepEnd::Fatal && exited == Some(&step.node);
+        let (incident, failure) = if let Some(number) = steps.iter().position(is_fatal) {
+            (incident::of_step(run, number), TurnFailure::Exit)
+        } else {
+            let incident = incident::explained_by(run, results.why.reasons().first()?)?;
+            match run.violation {
+                Some(_) => (incident, TurnFailure::BrokenInvariant),
+                None => (incident, TurnFailure::Error),
+            }
+        };
+
+        let step = infer::step_of(&run.journal, &incident).unwrap_or_default();
+        let message = step.input.message();
+        Some(FailedTurn {
+            incident,
+            message,
+            timer: step.timers.last().copied().filter(|_| message.is_none()),
+            failure,
+        })
+    }
 }
 
 /// The functions that write pages. `glomer-workbench` registers them.
@@ -107,15 +146,14 @@ impl PageWriter {
 impl<'a> ReportInput<'a> {
     /// Returns the input for a run without a plan. It has no nodes, options or seed yet.
     pub fn new(workload: &'a AnyWorkload, run: &'a Run, results: &'a Results) -> ReportInput<'a> {
-        let first = results.why.reasons().first();
-        let incident = first.and_then(|reason| incident::explained_by(run, reason));
         let exit = run
             .problem
             .as_ref()
             .filter(|problem| problem.has_ended_by_itself());
+        let exited = exit.and_then(|problem| problem.node.as_deref());
         ReportInput {
             workload,
-            exited: exit.and_then(|problem| problem.node.as_deref()),
+            exited,
             missed_target: None,
             erring: None,
             options: &[],
@@ -136,18 +174,7 @@ impl<'a> ReportInput<'a> {
             is_virtual: matches!(run.timing, Timing::Virtual { .. }),
             nodes: &[],
             sliced: Vec::new(),
-            failed: incident.map(|incident| {
-                let step = infer::step_of(&run.journal, &incident).unwrap_or_default();
-                FailedTurn {
-                    incident,
-                    message: step.input.message(),
-                    timer: match step.input.message() {
-                        Some(_) => None,
-                        None => step.timers.last().copied(),
-                    },
-                    breaks_invariant: run.violation.is_some(),
-                }
-            }),
+            failed: FailedTurn::find(run, results, exited),
         }
     }
 
@@ -174,6 +201,11 @@ impl<'a> ReportInput<'a> {
             nodes: &report.plan.setting.nodes,
             ..ReportInput::new(&report.plan.workload, &report.run, &report.results)
         }
+    }
+
+    /// Returns the last hop of the value that missed a latency target.
+    pub fn slowest(&self) -> Option<&'a Arrival> {
+        self.missed_target?.slowest.as_ref()
     }
 
     /// Returns the verdict as the terminal counts it.

@@ -97,7 +97,8 @@ fn keys() -> Markup {
 fn panes(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
     let sections = sections(run, shown);
     let tabs = tabs(&sections);
-    let wanted = if shown.logs.iter().any(|log| log.is_traceback_of(run.exited)) {
+    let has_traceback = shown.logs.iter().any(|log| log.is_traceback_of(run.exited));
+    let wanted = if has_traceback && run.failed.is_none() {
         Some("logs")
     } else {
         shown.opening.tab

@@ -54,7 +54,15 @@ pub(super) fn view(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
                 @if !why.turns.is_empty() { (turns_view(&why.turns, shown)) }
             }
         };
-        reasons.push(reason_view(reason, shown, remedy, &replay));
+        let opening = shown.opening.event.filter(|_| reasons.is_empty());
+        let moment = opening.map(|(step, _)| format!("#moment-{step}"));
+        reasons.push(reason_view(
+            reason,
+            moment.as_deref(),
+            shown,
+            remedy,
+            &replay,
+        ));
     }
     html! {
         @if let Some(problem) = &run.problem {
@@ -132,9 +140,10 @@ fn limited(parts: Vec<Markup>) -> Markup {
 }
 
 /// Returns a reason, with links to its operations and messages, and to the subjects of its sentences.
-/// `remedy` is the change to a message that the last sentence names. `replay` has its trails and turns.
+/// Its headline leads to `moment`. `remedy` is the change to a message that the last sentence names. `replay` has its trails and turns.
 fn reason_view(
     reason: &Reason,
+    moment: Option<&str>,
     shown: &PageParts<'_>,
     remedy: Option<&MessageChange>,
     replay: &Markup,
@@ -146,7 +155,7 @@ fn reason_view(
     };
     html! {
         div.reason {
-            p.headline { b { (printable(reason.headline())) "." } }
+            p.headline { b { (linked(&format!("{}.", reason.headline()).into(), moment)) } }
             @for (line, subjects) in reason.lines_with_subjects() {
                 p.because { (linked(&line, subjects.iter().find_map(address).as_deref())) }
             }

@@ -22,7 +22,7 @@ use glomer_engine::internal::engine::journal::{Journal, NetEvent};
 use glomer_runtime::driver::{is_client, is_service};
 use glomer_test::internal::explanation::index::journal_body::JournalBody;
 use glomer_test::internal::explanation::trail::{Event, Row};
-use glomer_test::internal::stored::page_input::{FailedTurn, ReportInput};
+use glomer_test::internal::stored::page_input::{FailedTurn, ReportInput, TurnFailure};
 use maud::{Markup, PreEscaped, html};
 use serde::Serialize;
 
@@ -177,10 +177,10 @@ impl<'a> Head<'a> {
                         step,
                         node,
                         time,
-                        what: if failed.is_some_and(|turn| turn.breaks_invariant) {
-                            "breaks an invariant"
-                        } else {
-                            "reports an error"
+                        what: match failed.map(|turn| turn.failure) {
+                            Some(TurnFailure::BrokenInvariant) => "breaks an invariant",
+                            Some(TurnFailure::Exit) => "panics and exits",
+                            _ => "reports an error",
                         },
                         handled: incident.step.as_deref(),
                         timer: failed_timer,
@@ -211,7 +211,12 @@ pub(super) fn diagram(
         lines.flat_map(|(_, subjects)| subjects.iter().filter_map(|subject| subject.message()));
     let cited = reasons.iter().flat_map(Reason::messages).chain(&run.sliced);
     let handled = failed.and_then(|turn| turn.message);
-    let marked: Vec<u64> = named.chain(cited.copied()).chain(handled).collect();
+    let slowest = run.slowest().and_then(|last| last.message);
+    let marked: Vec<u64> = named
+        .chain(cited.copied())
+        .chain(handled)
+        .chain(slowest)
+        .collect();
     let of_nodes = node_events::from_journal(journal, failed);
     let survey = Survey::new(journal, &of_nodes, journal.faults(), &marked);
     let wanted = survey.fitting(&marked, max_bytes);

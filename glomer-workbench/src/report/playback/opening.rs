@@ -49,8 +49,16 @@ impl<'a> Opening<'a> {
             tab: turn.is_none().then_some(tab),
             ..Opening::default()
         };
-        if let Some(target) = run.missed_target {
-            let slowest = target.slowest.as_ref();
+        if run.missed_target.is_some() {
+            let slowest = run.slowest();
+            let event =
+                slowest.and_then(|last| diagram.step_of(Subject::Ended(last.message?, last.time)));
+            if event.is_some() {
+                return Ok(Opening {
+                    event,
+                    ..Opening::default()
+                });
+            }
             let turn = slowest.map(|last| NodeAt {
                 node: &last.node,
                 time: last.time,

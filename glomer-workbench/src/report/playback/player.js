@@ -358,11 +358,12 @@ class Player extends EventTarget {
   // Shows the selection in the page's address or, without one, the decisive moment.
   async open() {
     try {
-      const { scene, failure } = this.#lead.run;
+      const { scene, failure, names } = this.#lead.run;
       this.end = Math.max(...this.#films.map((film) => film.run.scene.end));
       this.timeline.open(this.end, this.#films.length === 1 && scene.zoom);
       if (this.#differences.get(this.#lead) < Infinity) await this.#markDifference();
-      else this.timeline.mark("cited", [...(failure ? [failure] : []), ...scene.marks.map(([step, time]) => ({ step, time }))]);
+      else this.timeline.mark("cited", scene.marks.map(([step, time]) => ({ step, time })));
+      if (failure && this.#films.length === 1) this.timeline.mark("cited failure", [{ ...failure, title: `${names[failure.node]} ${failure.what}` }]);
 
       if (await this.recall({ ...readAddress(), isWhole: true })) this.timeline.reveal();
       if (!(await this.#loaded)) return;

@@ -128,7 +128,6 @@ pub(in crate::report) fn scene(
     let first = run.results.why.reasons().first();
     let missing = first.and_then(|reason| Some(reason.missing()?.0));
     let trail = run.results.why.trails.first().filter(|_| missing.is_none());
-    let slowest = run.missed_target.and_then(|target| target.slowest.as_ref());
     let end = page::end(run, diagram);
     let (chosen, later) = chosen(run, operations, clients, opening.conflict);
     let until = |count| {
@@ -160,7 +159,7 @@ pub(in crate::report) fn scene(
         follow: missing
             .and_then(|missing| followed(&missing.value))
             .or(trail.map(|trail| trail.value.clone()))
-            .or(slowest.map(|last| last.value.clone())),
+            .or(run.slowest().map(|last| last.value.clone())),
         carriers: trail.map(|trail| &trail.messages[..]),
         lacking: missing.map(|missing| missing.node.as_str()),
         fields: ValueFields::new(run.workload.value_fields(), run.journal),

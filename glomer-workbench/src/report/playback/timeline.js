@@ -242,7 +242,7 @@ class Timeline {
     });
   }
 
-  // Marks events, each with its step and time. They replace the earlier marks of this kind.
+  // Marks events, each with its step, its time and perhaps a title. They replace the earlier marks of this kind.
   mark(kind, events) {
     this.#marks.set(kind, events);
     this.#drawMarks();
@@ -250,8 +250,8 @@ class Timeline {
 
   #drawMarks() {
     this.#root.querySelector(".marks")?.replaceChildren(...[...this.#marks].flatMap(([kind, events]) =>
-      [...Map.groupBy(events.filter(({ time }) => this.#shows(time)), ({ time }) => Math.round(this.#x(time)))].map(([x, [{ step }]]) =>
-        svg("path", { class: kind, d: `M${x} ${Timeline.AXIS + 1}l4 5l-4 5l-4 -5z`, "data-step": step }))));
+      [...Map.groupBy(events.filter(({ time }) => this.#shows(time)), ({ time }) => Math.round(this.#x(time)))].map(([x, [{ step, title }]]) =>
+        svg("path", { class: kind, d: `M${x} ${Timeline.AXIS + 1}l4 5l-4 5l-4 -5z`, "data-step": step }, ...(title ? [svg("title", {}, title)] : [])))));
   }
 
   // Moves the cursor, and the part in sight after it. The first moment leaves that part where it is.
