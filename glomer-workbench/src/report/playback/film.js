@@ -92,13 +92,13 @@ class Film {
     figure.hidden = true;
     if (!wanted) return Infinity;
     const { run } = this;
-    const hasValue = matcher(wanted);
+    const hasValue = matcher(Journey.read(wanted)[0]);
     const begun = run.scene.operations.find((operation) => hasValue({ body: `${operation[3]} ${operation[11] ?? ""}` }));
     try {
       const journey = await Journey.of(wanted, run, run.scene, begun?.[4], (progress) => (output.value = progress));
-      output.value = journey.summary();
+      output.replaceChildren(journey.summary(), ...journey.choices());
       figure.hidden = false;
-      figure.replaceChildren(journey.draw(figure.clientWidth, wanted === run.scene.follow ? run.scene.lacking : null, (step) => this.#player.look(step, this)));
+      figure.replaceChildren(journey.draw(figure.clientWidth, wanted === Journey.usual(run.scene) ? run.scene.lacking : null, (step) => this.#player.look(step, this)));
       this.#journey = journey;
       return journey.begin;
     } catch (error) {

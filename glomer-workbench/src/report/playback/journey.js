@@ -5,6 +5,8 @@ const ROWS = 22;
 const [NAMES, TIMES] = [40, 128];
 // Dropped messages to a node that lacks the value: so many are shown.
 const DROPS = 3;
+// So many keys of a value have a link.
+const KEYS = 12;
 // With more nodes, the picture is higher than its pane.
 const FITTING_ROWS = 8;
 // The cross of a dropped message stands so far before the row of its receiver.
@@ -12,6 +14,9 @@ const BEFORE_ROW = 8;
 
 class Journey {
   #wanted;
+  // The key of the value, or undefined for all keys. Operations wrote the value to `#keys`.
+  #key;
+  #keys;
   #hasText;
   #fields;
   // The numbers of the messages with the value, if its trail knows them.
@@ -30,10 +35,24 @@ class Journey {
     return journey;
   }
 
-  constructor(wanted, run, { fields, follow, carriers }) {
-    this.#carriers = carriers && wanted === follow ? new Set(carriers) : null;
-    this.#wanted = wanted;
-    this.#hasText = matcher(wanted);
+  // Returns what the page follows at first: `42`, or `42 of key 7` if several keys have that value.
+  static usual({ follow, key, keys }) {
+    const plain = key?.replace(/^"(.*)"$/s, "$1");
+    return key && Object.hasOwn(keys, follow) ? `${follow} of key ${plain}` : follow;
+  }
+
+  // Returns the value and the key in such a text.
+  static read(wanted) {
+    const [, value = wanted, key] = /^(.+?) of key "?(.+?)"?$/s.exec(wanted) ?? [];
+    return [value, key];
+  }
+
+  constructor(wanted, run, scene) {
+    const { fields, carriers, keys } = scene;
+    this.#carriers = carriers && wanted === Journey.usual(scene) ? new Set(carriers) : null;
+    [this.#wanted, this.#key] = Journey.read(wanted);
+    this.#keys = Object.hasOwn(keys, this.#wanted) ? keys[this.#wanted] : [];
+    this.#hasText = matcher(this.#wanted);
     this.#fields = { ...fields, counting: new Set(fields.counting) };
     this.#run = run;
     this.#nodes = run.names.filter((_, index) => run.kinds[index] === "node");
@@ -43,7 +62,7 @@ class Journey {
   carries(arrow) {
     if (this.#carriers) return isMessage(arrow) && this.#carriers.has(arrow.id);
     if (!this.#carrying.has(arrow)) {
-      this.#carrying.set(arrow, isMessage(arrow) && this.#hasText(arrow) && holds(arrow.body, this.#wanted, this.#fields));
+      this.#carrying.set(arrow, isMessage(arrow) && this.#hasText(arrow) && holds(arrow.body, this.#wanted, this.#fields, this.#key, this.#keys));
     }
     return this.#carrying.get(arrow);
   }
@@ -89,6 +108,14 @@ class Journey {
       : dropped ? `no node learned of it; ${dropped} message${dropped === 1 ? " was" : "s were"} dropped`
       : `no message to a node has the value ${this.#wanted}`;
     return found + (this.#run.parts.isWhole ? "" : ", as far as the page has the messages");
+  }
+
+  // Returns a note with a link for each key, if the journey mixes equal values of several keys.
+  choices() {
+    if (this.#key !== undefined || !this.#keys.length) return [];
+    const keys = this.#keys.toSorted(new Intl.Collator("en", { numeric: true }).compare).slice(0, KEYS);
+    const links = keys.flatMap((key) => [" ", link(key, `#follow-${encodeURIComponent(`${this.#wanted} of key ${key}`)}`)]);
+    return [`. This counts the value in all ${this.#keys.length} keys that have it. Follow one key:`, ...links, this.#keys.length > KEYS ? " …" : ""];
   }
 
   // A picture: a row for each node, in the order in which they learned of the value; arrows lead
@@ -140,8 +167,8 @@ class Journey {
 
 // Whether a body has this value in a field that holds values: one that the workload names or, in
 // messages of other types, one that does not count something. Of a body that was truncated, its text
-// decides.
-function holds(body, wanted, { named, counting, asking }) {
+// decides. With a `key`, the value does not count under the other `keys`.
+function holds(body, wanted, { named, counting, asking }, key, keys) {
   if (/^[\w-]+[ :=]+\S+$/.test(wanted)) return true;
   let parsed;
   try {
@@ -158,7 +185,8 @@ function holds(body, wanted, { named, counting, asking }) {
   const along = (value, [step, ...rest]) =>
     step === undefined ? anywhere(value)
     : value !== null && typeof value === "object" && Object.entries(value).some(([key, item]) => (step === "*" || step === key) && along(item, rest));
-  const { type, msg_id, in_reply_to, ...fields } = parsed;
+  const { type, msg_id, in_reply_to, ...all } = parsed;
+  const fields = key === undefined ? all : ofKey(all, key, keys) ?? {};
   if (Object.hasOwn(named, type)) return named[type].some((path) => along(fields, path));
   if (asking.includes(type)) return false;
   const within = (value, path, inArray) => {
@@ -175,4 +203,17 @@ function holds(body, wanted, { named, counting, asking }) {
     return isWanted(value) && !counting.has(path);
   };
   return Object.entries(fields).some(([name, value]) => within(value, `${type}.${name}`, false));
+}
+
+// Returns a part of a body without what belongs to the other `keys`, or null. The outermost key counts: a
+// field `key`, the name of a field, or an element of a short array such as ["append", 7, 42].
+function ofKey(part, key, keys) {
+  if (part === null || typeof part !== "object") return part;
+  const isKey = (name) => typeof name !== "object" && (String(name) === key || keys.includes(String(name)));
+  const isTuple = Array.isArray(part) && part.length <= 4 && part.some((item) => typeof item !== "number");
+  const owner = (isTuple ? part.slice(0, -1) : [part.key ?? null]).find(isKey);
+  if (owner !== undefined) return String(owner) === key ? part : null;
+  if (Array.isArray(part)) return part.map((item) => ofKey(item, key, keys));
+  const entries = Object.entries(part).filter(([name]) => name === key || !isKey(name));
+  return Object.fromEntries(entries.map(([name, item]) => [name, name === key ? item : ofKey(item, key, keys)]));
 }

@@ -71,6 +71,16 @@ class Operations {
       const isOwn = (arrow) => (isReply ? arrow.ended === step && isClient(arrow.dest) : arrow.sent === step && isClient(arrow.src));
       if ((await parts.at(step)).some(isOwn) && candidates.push(step) > rank) break;
     }
-    return candidates.at(-1);
+    const last = candidates.at(-1);
+    if (!isReply || client < 0 || last === undefined) return last;
+
+    // An operation may have several requests, as a poll and its commit. The one with its name has its result.
+    let reply = last;
+    for (let step = last; step >= 0 && (await parts.time(step)) >= operation.start; step = parts.nearest(step - 1, -1)) {
+      const [arrow] = await parts.at(step);
+      if (arrow?.ended === step && arrow.dest === client) reply = step;
+      if (arrow?.sent === step && arrow.src === client && saying(arrow)[0] === operation.f) return reply;
+    }
+    return last;
   }
 }

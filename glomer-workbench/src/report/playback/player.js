@@ -308,7 +308,7 @@ class Player extends EventTarget {
 
   // The value that the page follows unless the user chooses another one.
   get #usualValue() {
-    return this.#films.map(({ run }) => run.scene.follow).find(Boolean) ?? "";
+    return this.#films.map(({ run }) => Journey.usual(run.scene)).find(Boolean) ?? "";
   }
 
   // Writes the whole selection into the address. `further` has the names and values of other panes.

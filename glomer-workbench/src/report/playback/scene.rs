@@ -67,6 +67,10 @@ struct Scene<'a> {
     zoom: Option<(i64, i64)>,
     /// The value that a node lacks, which the page follows, and that node.
     follow: Option<String>,
+    /// The values that operations wrote to several keys, with these keys.
+    keys: BTreeMap<String, BTreeSet<String>>,
+    /// The key of the followed value, if a trail knows it.
+    key: Option<&'a str>,
     /// The messages that carried that value, if a trail tells it apart from equal numbers.
     carriers: Option<&'a [u64]>,
     lacking: Option<&'a str>,
@@ -128,6 +132,12 @@ pub(in crate::report) fn scene(
     let first = run.results.why.reasons().first();
     let missing = first.and_then(|reason| Some(reason.missing()?.0));
     let trail = run.results.why.trails.first().filter(|_| missing.is_none());
+    let follow = missing
+        .and_then(|missing| followed(&missing.value))
+        .or(trail.map(|trail| trail.value.clone()))
+        .or(run.slowest().map(|last| last.value.clone()));
+    let mut trails = run.results.why.trails.iter();
+    let of_value = trails.find(|trail| follow.as_ref() == Some(&trail.value));
     let end = page::end(run, diagram);
     let (chosen, later) = chosen(run, operations, clients, opening.conflict);
     let until = |count| {
@@ -156,10 +166,9 @@ pub(in crate::report) fn scene(
         conflict: opening.conflict,
         opening_at: opening.turn,
         zoom: opening.zoom(run, diagram, operations, end),
-        follow: missing
-            .and_then(|missing| followed(&missing.value))
-            .or(trail.map(|trail| trail.value.clone()))
-            .or(run.slowest().map(|last| last.value.clone())),
+        follow,
+        keys: keys_of_values(run, operations),
+        key: of_value.and_then(|trail| trail.key.as_deref()),
         carriers: trail.map(|trail| &trail.messages[..]),
         lacking: missing.map(|missing| missing.node.as_str()),
         fields: ValueFields::new(run.workload.value_fields(), run.journal),
@@ -193,6 +202,23 @@ fn followed(value: &Edn) -> Option<String> {
         Edn::String(text) => Some(text.clone()),
         _ => None,
     }
+}
+
+/// Returns the values that the first operations wrote to several keys, with these keys.
+fn keys_of_values(
+    run: &ReportInput<'_>,
+    operations: &[Pair<'_>],
+) -> BTreeMap<String, BTreeSet<String>> {
+    let mut keys: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
+    for pair in operations.iter().take(MAX_OPERATIONS) {
+        for access in run.workload.accesses(pair.invocation, None) {
+            if let Some(value) = access.written.as_ref().and_then(followed) {
+                keys.entry(value).or_default().extend(followed(&access.key));
+            }
+        }
+    }
+    keys.retain(|_, keys| keys.len() > 1);
+    keys
 }
 
 fn fault(period: &FaultPeriod) -> Fault<'_> {
