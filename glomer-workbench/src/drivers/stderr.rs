@@ -6,9 +6,10 @@ use std::path::Path;
 
 use glomer_runtime::internal::LogLine;
 
-/// Returns the last lines of a file, at most 16 KiB.
+/// Returns the last lines of a file, at most 16 KiB, with backtraces [`folded`].
 pub fn last_lines(path: &Path, count: usize) -> Vec<String> {
-    const READ: u64 = 16 << 10;
+    const READ: u64 = 64 << 10;
+    const KEPT: usize = 16 << 10;
     let read = || -> io::Result<Vec<u8>> {
         let mut file = File::open(path)?;
         let length = file.metadata()?.len();
@@ -19,9 +20,36 @@ pub fn last_lines(path: &Path, count: usize) -> Vec<String> {
     };
     let bytes = read().unwrap_or_default();
     let text = String::from_utf8_lossy(&bytes);
-    let mut lines: Vec<String> = text.lines().rev().take(count).map(str::to_owned).collect();
+    let lines: Vec<_> = text.lines().map(|line| ((), line.to_owned())).collect();
+    let text: String = folded(&lines)
+        .into_iter()
+        .map(|((), line)| line + "\n")
+        .collect();
+    let end = &text[text.ceil_char_boundary(text.len().saturating_sub(KEPT))..];
+    let mut lines: Vec<String> = end.lines().rev().take(count).map(str::to_owned).collect();
     lines.reverse();
     lines
+}
+
+/// Leaves out the middle of each long block of indented lines, such as a backtrace, which would push its
+/// message out of sight. Each line comes with data such as its time.
+pub(crate) fn folded<T: Copy>(lines: &[(T, String)]) -> Vec<(T, String)> {
+    const LONG_BLOCK: usize = 30;
+    const KEPT: usize = 2;
+
+    let is_indented = |(_, line): &(T, String)| line.starts_with([' ', '\t']);
+    let mut shown = Vec::new();
+    for block in lines.chunk_by(|one, next| is_indented(one) && is_indented(next)) {
+        if block.len() < LONG_BLOCK {
+            shown.extend_from_slice(block);
+            continue;
+        }
+        let gap = format!("  … {} lines are only in the file", block.len() - 2 * KEPT);
+        shown.extend_from_slice(&block[..KEPT]);
+        shown.push((block[KEPT].0, gap));
+        shown.extend_from_slice(&block[block.len() - KEPT..]);
+    }
+    shown
 }
 
 /// Maximum length of an unfinished line. A longer one is shown as it is.

@@ -1,9 +1,7 @@
 //! The tables and texts in the tabs of a page.
 
-use std::fs::File;
-use std::io::{self, Read, Seek, SeekFrom};
-use std::iter;
 use std::path::Path;
+use std::{io, iter};
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{Op, Process};
@@ -21,6 +19,7 @@ use super::lamport::{self, Diagram};
 use super::operations::{Ended, Pair, functions, quantile};
 use super::playback::Opening;
 use super::text::{address, count, duration, excerpt, moment, printable, shorten};
+use crate::drivers::stderr::last_lines;
 
 /// An option with a longer value gets a line of its own.
 const NARROW: usize = 24;
@@ -31,7 +30,6 @@ const LONGEST_CELL: usize = 160;
 const LONGEST_EFFECT: usize = 1_000;
 /// Number of lines that are shown of a log, and number of logs whose lines are shown.
 const TAIL_LINES: usize = 40;
-const TAIL_BYTES: u64 = 8 << 10;
 const MAX_TAILS: usize = 50;
 
 /// The parts of the page that are computed from the run.
@@ -73,22 +71,14 @@ impl LogTail {
 pub(super) fn tails(dir: &Path, paths: &[(String, String)]) -> io::Result<Vec<LogTail>> {
     let mut logs = Vec::new();
     for (node, path) in paths {
-        let mut file = match File::open(dir.join(path)) {
-            Ok(file) => file,
+        let file = dir.join(path);
+        let bytes = match file.metadata() {
+            Ok(metadata) => metadata.len(),
             Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
             Err(error) => return Err(error),
         };
-        let bytes = file.metadata()?.len();
-        let tail = if logs.len() < MAX_TAILS {
-            file.seek(SeekFrom::Start(bytes.saturating_sub(TAIL_BYTES)))?;
-            let mut end = Vec::new();
-            file.take(TAIL_BYTES).read_to_end(&mut end)?;
-            let end = String::from_utf8_lossy_owned(strip_ansi_escapes::strip(end));
-            let lines: Vec<&str> = end.lines().collect();
-            Some(lines[lines.len().saturating_sub(TAIL_LINES)..].join("\n"))
-        } else {
-            None
-        };
+        let tail = (logs.len() < MAX_TAILS)
+            .then(|| strip_ansi_escapes::strip_str(last_lines(&file, TAIL_LINES).join("\n")));
         logs.push(LogTail {
             node: node.clone(),
             path: path.clone(),

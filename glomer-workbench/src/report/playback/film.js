@@ -73,7 +73,7 @@ class Film {
   inspect(time, chosen) {
     this.node = chosen ?? this.#nodeOfEvent();
     this.inspector.showEvent(this.#event, this.at);
-    this.inspector.showNode(this.node, chosen !== null, this.#arrows, this.at, time);
+    this.inspector.showNode(this.node, chosen !== null, this.#arrows, this.at, time, this.faults(time));
   }
 
   // Shows the cluster at a time, and the messages at a position: the index of an event, with the share of

@@ -97,11 +97,15 @@ class Inspector {
   }
 
   // Shows the state, the log and the last messages of a node, up to an event and its time. `arrows` are
-  // those near the event. `isChosen` says whether the user has picked the node.
-  showNode(name, isChosen, arrows, step, time) {
+  // those near the event. `isChosen` says whether the user has picked the node, and `faults` are those in force.
+  showNode(name, isChosen, arrows, step, time, faults) {
     const { scene, names, failure } = this.#run;
     this.#find(".node").hidden = name === null;
     this.#fill(".node h2", name, () => [name ?? ""]);
+    const conditions = new Set(faults.flatMap(({ struck }) => struck).filter(([node]) => node === name).map(([, condition]) => condition));
+    const isDown = conditions.has("killed") || conditions.has("wiped");
+    this.#fill(".condition", [...conditions].join(), () => (conditions.size ? [(isDown ? "down: " : "") + [...conditions].join(", ")] : []));
+    this.#find(".node").classList.toggle("down", isDown);
     this.#find(".node select").value = isChosen ? name : "";
     this.#states.show(name, time, failure?.step === step && names[failure.node] === name ? failure.state : null);
     this.#fill(".stateless", name, () => (scene.states?.[name] ? [] : [`The run has no states of ${name}.`]));
@@ -126,7 +130,7 @@ class Inspector {
       return [element("h3", "Log"), ...(shown.length ? [text] : []), note];
     });
     const text = isNew && this.#find(".log-now pre");
-    if (text) text.scrollTop = text.scrollHeight;
+    if (text) text.scrollTop = text.querySelector("mark")?.offsetTop ?? text.scrollHeight;
   }
 
   // Returns the address of the run's own page, relative to this page.

@@ -9,6 +9,7 @@ use glomer_test::internal::log_files::{TIMES, timed_lines};
 use serde::Serialize;
 
 use super::super::text::{printable, shorten};
+use crate::drivers::stderr::folded;
 
 /// Maximum size of a log whose lines are in the page, in bytes.
 const MAX_BYTES: u64 = 1 << 20;
@@ -43,7 +44,7 @@ pub(super) fn timed<'a>(
         }
         let all = read(&path)?;
         let is_large = all.is_none();
-        let mut lines = all.unwrap_or_default();
+        let mut lines = folded(&all.unwrap_or_default());
         let count = lines.len();
         let middle = decisive.map(|time| lines.partition_point(|(at, _)| *at <= time));
         let mut kept = (0..count).map(|index| {

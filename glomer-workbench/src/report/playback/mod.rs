@@ -120,6 +120,7 @@ pub(super) fn inspector() -> Markup {
             div.node hidden {
                 div.title {
                     h2 {}
+                    span.tag.condition {}
                     select aria-label="Node" { option value="" { "node of the event" } }
                 }
                 p.stateless {}
