@@ -65,7 +65,10 @@ class Inspector {
       const what = arrow.sent === step ? "sent" : isLost(arrow) ? "dropped" : arrow.fate;
       const heading = element("h3", saying(arrow)[0]);
       heading.append(element("span", what, `tag ${what === "dropped" ? "fail" : ""}`));
-      const lines = arrows.map((arrow) => element("p", `${way(arrow, this.#run.names)}. Message ${arrow.id}, event ${count(step)}.`));
+      const { names } = this.#run;
+      // *What if* counts the messages of a link, and the terminal those of the run.
+      const onLink = arrow.number ? `Message ${arrow.number} from ${names[arrow.src]} to ${names[arrow.dest]}, ` : "Message ";
+      const lines = arrows.map((arrow) => element("p", `${way(arrow, names)}. ${onLink}#${arrow.id} of the run, event ${count(step)}.`));
       const body = document.createElement("pre");
       const isCut = !arrow.body.endsWith("}");
       body.append(...(isCut || arrow.body.length > Inspector.LONG_BODY ? [arrow.body] : compared(arrow.body, "", 100)));

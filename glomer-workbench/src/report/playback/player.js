@@ -45,7 +45,7 @@ class Player extends EventTarget {
     this.#differences = new Map(this.#films.map((film, i) => [film, Number(differences?.[i] ?? Infinity)]));
     this.operations = new Operations(run.scene);
     this.#loaded = run.scene.has_later && this.operations.loadLater(run.folder);
-    this.timeline = new Timeline(this.#find(".controls"), run, this.operations, this);
+    this.timeline = new Timeline(this.#find(".controls"), runs, run, this.operations, this);
 
     this.#find("[name=play]").addEventListener("click", () => this.toggle());
     this.#find("[name=back]").addEventListener("click", () => this.stepOn(-1));
@@ -101,8 +101,20 @@ class Player extends EventTarget {
 
   // Returns the moment of the first event at or after a time.
   async #momentFrom(time) {
-    const { parts, steps } = this.#lead.run;
-    return steps ? this.#momentNear(await parts.from(time)) : this.#momentOfOperation(this.operations.at(time));
+    if (!this.#lead.run.steps) return this.#momentOfOperation(this.operations.at(time));
+    // A run with fewer events may last longer than the leading one.
+    for (const film of [this.#lead, ...this.#films]) {
+      const step = await film.run.parts.from(time);
+      if (step < film.run.steps) return this.#momentOf(step, film);
+    }
+    return this.#lastMoment();
+  }
+
+  // Returns the moment of the last event of all runs.
+  async #lastMoment() {
+    const others = this.#films.filter((film) => film !== this.#lead && film.run.steps);
+    const ends = others.map((film) => this.#momentOf(film.run.parts.nearest(film.run.steps - 1, -1), film));
+    return (await Promise.all([this.#momentNear(Infinity), ...ends])).reduce((one, other) => (other.time > one.time ? other : one));
   }
 
   // Returns the moment of an operation's reply or request, or null without an operation.
@@ -156,7 +168,8 @@ class Player extends EventTarget {
   #animate(next = null, share = 0) {
     const time = next ? this.time + (next.time - this.time) * share : this.time;
     this.#films.forEach((film, i) => film.show(next ? film.at + Math.min(next.at[i] - film.at, 1) * share : film.at, time));
-    const faults = new Set(this.#films.flatMap((film) => film.faults(time)).map(({ kind }) => kind));
+    const letter = (i) => (this.#films.length > 1 ? `${"AB"[i]}: ` : "");
+    const faults = new Set(this.#films.flatMap((film, i) => film.faults(time).map(({ kind }) => letter(i) + kind)));
     const position = this.step < 0 && this.operation ? `operation ${this.operation.index}` : `event ${count(Math.max(this.step, 0))} of ${count(this.#lead.run.steps)}`;
     const text = [moment(time), position, ...faults].join(" · ");
     if (this.#find(".now").value !== text) this.#find(".now").value = text;
@@ -206,7 +219,8 @@ class Player extends EventTarget {
       const { parts, steps } = this.#lead.run;
       const step = after?.at[this.#films.indexOf(this.#lead)];
       if (!steps || step === 0 || after.time < time) return after;
-      const before = await this.#momentOf(parts.nearest(step - 1, -1));
+      const isOfLead = (await this.#lead.timeOf(step)) === after.time;
+      const before = await this.#momentOf(isOfLead ? parts.nearest(step - 1, -1) : step);
       return time - before.time < after.time - time ? before : after;
     };
     return this.#go(closest());
@@ -284,7 +298,7 @@ class Player extends EventTarget {
       ArrowRight: shiftKey ? across("ended") : () => this.stepOn(1),
       ArrowLeft: shiftKey ? across("sent") : () => this.stepOn(-1),
       Home: () => this.look(0),
-      End: () => this.look(Infinity),
+      End: () => this.#go(this.#lastMoment()),
       "+": () => this.timeline.zoomBy(2),
       "-": () => this.timeline.zoomBy(1 / 2),
       0: () => this.timeline.showWhole(),

@@ -17,6 +17,8 @@ class Timeline {
   #buttons;
   #run;
   #operations;
+  // Each run, with its operations and the letter before the names of its rows.
+  #sides;
   #end = 1;
   // The times at the left and the right edge.
   #from = 0;
@@ -28,11 +30,17 @@ class Timeline {
   #hasTime = false;
   #marks = new Map();
 
-  // `player` has `lookNear` for a time, `look` for an event, and `select` for an operation.
-  constructor(controls, run, operations, player) {
+  // `run` is the one of `runs` whose steps name the moments, and has these `operations`. `player` has `lookNear` for a
+  // time, `look` for an event, and `select` for an operation.
+  constructor(controls, runs, run, operations, player) {
     const root = (this.#root = controls.querySelector(".timeline"));
     this.#run = run;
     this.#operations = operations;
+    this.#sides = runs.map((side, i) => ({
+      scene: side.scene,
+      operations: side === run ? operations : new Operations(side.scene),
+      letter: runs.length > 1 ? `${"AB"[i]}: ` : "",
+    }));
     this.#buttons = ["in", "out", "whole"].map((name) => controls.querySelector(`[name=${name}]`));
     [() => this.zoomBy(2), () => this.zoomBy(1 / 2), () => this.showWhole()].forEach((act, i) => this.#buttons[i].addEventListener("click", act));
 
@@ -142,14 +150,21 @@ class Timeline {
   draw() {
     const { LEFT, RIGHT, AXIS, MARKS, FAULT, OPERATIONS, STRIP } = Timeline;
     this.#width = Math.max(this.#root.clientWidth - LEFT - RIGHT, 1);
-    const { scene, parts, times } = this.#run;
-    const faults = [...Map.groupBy(scene.faults, ({ kind }) => kind)];
-    const top = AXIS + MARKS + FAULT * faults.length + 2;
-    const height = (this.#height = top + OPERATIONS + 2);
-    const name = (text, y, kind = "") => svg("text", { class: `row ${kind}`, x: LEFT - 8, y }, svg("title", {}, text), shorten(text, 13));
+    const { parts, times } = this.#run;
+    const rows = [];
+    let height = AXIS + MARKS;
+    for (const [i, side] of this.#sides.entries()) {
+      const [first, top] = [rows.length, i ? height : AXIS];
+      for (const [kind, periods] of Map.groupBy(side.scene.faults, ({ kind }) => kind)) {
+        rows.push(this.#name(side.letter + kind, height + 10, "fault-name"), ...this.#faults(side, periods, height));
+        height += FAULT;
+      }
+      rows.push(this.#name(`${side.letter}operations`, height + 17), ...this.#operationsOf(side, height + 2));
+      height += OPERATIONS + 4;
+      rows.splice(first, 0, ...this.#phase(side.scene, top, height));
+    }
+    this.#height = height;
     const timeOf = (step) => times[this.#run.starts.indexOf(step)] ?? this.#end;
-    const shown = this.#operations.all.filter(({ start, end }) => this.#shows(start, end ?? Infinity));
-    const hasBars = !scene.activity?.length || (shown.length <= Timeline.MAX_BARS && this.#to <= this.#operations.wholeUntil);
     const isWhole = this.#span === this.#end;
     const picture = this.#root.querySelector("svg");
     resize(picture, this.#root.clientWidth, height + (isWhole ? 0 : STRIP));
@@ -160,20 +175,9 @@ class Timeline {
       ...parts.gaps.filter(([from, past]) => this.#shows(timeOf(from), timeOf(past))).map(([from, past]) =>
         this.#band({ class: "gap", y: AXIS, height: height - AXIS }, timeOf(from), timeOf(past),
           svg("title", {}, `${count(past - from)} events are not on this page`))),
-      ...this.#phase(scene.main_phase_end, height),
-      ...faults.flatMap(([kind, periods], row) => {
-        const y = AXIS + MARKS + FAULT * row;
-        const band = (fault) => this.#band({ class: "fault", y: y + 1, height: FAULT - 3, rx: 2 }, fault.start, fault.stop ?? this.#end,
-          svg("title", {}, `${faultName(fault)}, ${moment(fault.start)} to ${fault.stop === null ? "the end" : moment(fault.stop)}`));
-        return [name(kind, y + 10, "fault-name"), ...periods.filter((fault) => this.#shows(fault.start, fault.stop ?? Infinity)).map(band)];
-      }),
-      name("operations", top + 15),
-      ...(hasBars ? this.#bars(shown, top) : this.#activity(scene.activity, top)),
-      ...shown.filter(({ isCited }) => isCited).slice(0, 200).map((op) =>
-        svg("circle", { class: "cited", cx: this.#x(op.start), cy: top + OPERATIONS / 2, r: 4, "data-operation": op.index },
-          svg("title", {}, `operation ${op.index}: ${this.#operations.label(op)}`))),
+      ...rows,
       svg("g", { class: "marks" }),
-      ...(isWhole ? [] : [name("whole run", height + STRIP - 1), this.#strip(height + 3)]),
+      ...(isWhole ? [] : [this.#name("whole run", height + STRIP - 1), this.#strip(height + 3)]),
       svg("path", { class: "cursor" }),
     );
     const [closer, ...wider] = this.#buttons;
@@ -181,6 +185,32 @@ class Timeline {
     wider.forEach((button) => (button.disabled = isWhole));
     this.#drawMarks();
     this.#drawCursor();
+  }
+
+  // Returns the name of a row.
+  #name(text, y, kind = "") {
+    return svg("text", { class: `row ${kind}`, x: Timeline.LEFT - 8, y }, svg("title", {}, text), shorten(text, 13));
+  }
+
+  // Returns the bands of a run's faults of one kind.
+  #faults({ scene }, periods, top) {
+    return periods.filter((fault) => this.#shows(fault.start, fault.stop ?? scene.end)).map((fault) =>
+      this.#band({ class: "fault", y: top + 1, height: Timeline.FAULT - 3, rx: 2 }, fault.start, fault.stop ?? scene.end,
+        svg("title", {}, `${faultName(fault)}, ${moment(fault.start)} to ${fault.stop === null ? "the end" : moment(fault.stop)}`)));
+  }
+
+  // Returns the operations of a run. A comparison marks none of them, because its marks show the first difference.
+  #operationsOf(side, top) {
+    const { scene, operations } = side;
+    const shown = operations.all.filter(({ start, end }) => this.#shows(start, end ?? scene.end));
+    const hasBars = !scene.activity?.length || (shown.length <= Timeline.MAX_BARS && this.#to <= operations.wholeUntil);
+    const cited = this.#sides.length === 1 ? shown.filter(({ isCited }) => isCited).slice(0, 200) : [];
+    return [
+      ...(hasBars ? this.#bars(side, shown, top) : this.#activity(scene, top)),
+      ...cited.map((op) =>
+        svg("circle", { class: "cited", cx: this.#x(op.start), cy: top + Timeline.OPERATIONS / 2, r: 4, "data-operation": op.index },
+          svg("title", {}, `operation ${op.index}: ${operations.label(op)}`))),
+    ];
   }
 
   // Returns the whole run in small, with the cited operations and a frame around the part in sight.
@@ -193,13 +223,13 @@ class Timeline {
       box("all", 0, this.#end), ...cited.map(({ start }) => box("cited", start, start)), box("part", this.#from, this.#to));
   }
 
-  // Shades the time after the end of the main phase, if the run continued.
-  #phase(end, height) {
-    if (end === null || end > this.#to) return [];
-    const [left, right] = [this.#x(end), this.#x(this.#to)];
-    const name = right - left > 80 ? [svg("text", { x: (left + right) / 2, y: Timeline.AXIS + 9 }, "liveness check")] : [];
-    return [svg("g", { class: "phase" }, svg("title", {}, `The main phase ends at ${moment(end)}`),
-      this.#band({ y: Timeline.AXIS, height: height - Timeline.AXIS }, end, this.#to), ...name)];
+  // Shades the time after the end of a run's main phase, if the run continued.
+  #phase({ main_phase_end: start, end }, top, bottom) {
+    if (start === null || !this.#shows(start, end)) return [];
+    const [left, right] = [this.#x(start), this.#x(end)];
+    const name = right - left > 80 ? [svg("text", { x: (left + right) / 2, y: top + 9 }, "liveness check")] : [];
+    return [svg("g", { class: "phase" }, svg("title", {}, `The main phase ends at ${moment(start)}`),
+      this.#band({ y: top, height: bottom - top }, start, end), ...name)];
   }
 
   // Returns lines at round times, with their labels.
@@ -217,22 +247,22 @@ class Timeline {
   }
 
   // Returns a bar for each of these operations. Many clients share lanes.
-  #bars(shown, top) {
-    const clients = new Map([...new Set(this.#operations.all.map(({ client }) => client))].map((client, i) => [client, i]));
+  #bars({ scene, operations }, shown, top) {
+    const clients = new Map([...new Set(operations.all.map(({ client }) => client))].map((client, i) => [client, i]));
     const lanes = Math.min(clients.size, 4);
     const height = Math.min(Timeline.OPERATIONS / lanes, 8);
     const bar = ({ client, start, end }) => {
       const y = top + (Timeline.OPERATIONS - lanes * height) / 2 + (clients.get(client) % lanes) * height;
-      return `M${this.#x(start)} ${y}h${Math.max(this.#x(end ?? this.#end) - this.#x(start), 3)}v${height - 1}H${this.#x(start)}z`;
+      return `M${this.#x(start)} ${y}h${Math.max(this.#x(end ?? scene.end) - this.#x(start), 3)}v${height - 1}H${this.#x(start)}z`;
     };
     return ["info", "fail", "ok"].map((outcome) => svg("path", { class: outcome, d: shown.filter((op) => op.outcome === outcome).map(bar).join("") }));
   }
 
   // Returns columns with the numbers of operations by outcome, for runs with too many for bars.
-  #activity(columns, top) {
+  #activity({ activity: columns, end }, top) {
     const sum = (counts) => counts.reduce((one, other) => one + other, 0);
     const unit = Timeline.OPERATIONS / Math.max(...columns.map(sum));
-    const left = (i) => this.#x((this.#run.scene.end * i) / columns.length);
+    const left = (i) => this.#x((end * i) / columns.length);
     return ["ok", "info", "fail"].map((outcome, layer) => {
       const column = (counts, i) => {
         const height = counts[layer] && Math.max(counts[layer] * unit, 1);
