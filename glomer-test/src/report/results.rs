@@ -39,6 +39,9 @@ pub struct Results {
     /// Warnings, which do not affect the verdict: first those of the run, then those of the
     /// checkers.
     pub warnings: Vec<String>,
+    /// The commands with which warnings end.
+    #[doc(hidden)]
+    pub commands: Vec<String>,
     /// What a valid verdict would hide. The closing line names it.
     pub caveat: Option<String>,
     /// Whether faults kept clients from asking anything, which makes the run inconclusive.
@@ -67,6 +70,7 @@ impl Results {
             checked: checked.clone(),
             why,
             warnings,
+            commands: Vec::new(),
             caveat: None,
             asked_nothing: false,
             delivery: None,
@@ -171,6 +175,7 @@ impl Results {
             checked: checked.clone(),
             validity: trial.validity(),
             why,
+            commands: Vec::new(),
             caveat: None,
             asked_nothing: trial.judgement.inconclusive == Some(Inconclusive::Outage)
                 && !trial.answers.failed.is_empty(),

@@ -150,6 +150,9 @@ pub struct RunSummary {
     /// Warnings of the run.
     #[serde(default)]
     pub warnings: Vec<String>,
+    /// The commands with which warnings end.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub commands: Vec<String>,
     /// For each reason of the results, the numbers of the messages that it refers to.
     #[serde(default)]
     pub marked: Vec<Vec<u64>>,
@@ -239,6 +242,7 @@ impl RunSummary {
             nodes: Some(nodes.len()).filter(|count| *count > 0),
             node_names: nodes.to_vec(),
             warnings: results.warnings.clone(),
+            commands: results.commands.clone(),
             marked: reasons
                 .iter()
                 .map(|reason| reason.messages().to_vec())

@@ -24,6 +24,7 @@
   let isOpen = false;
   const showRow = () => table?.show((player.operation ?? operations.at(player.time))?.index);
   player.addEventListener("select", () => {
+    const isFirst = !isOpen;
     isOpen = true;
     // The bars come first, because their height decides the room of the diagram.
     bars?.follow();
@@ -33,9 +34,9 @@
     for (const sentence of document.querySelectorAll(".because")) {
       sentence.classList.toggle("current", [...sentence.querySelectorAll("a")].some(({ hash }) => anchors.includes(hash)));
     }
-    // In a narrow window, the pane does not scroll by itself, and the whole page would move.
+    // The pane opens at its headline. In a narrow window, it does not scroll by itself, and the whole page would move.
     const why = document.querySelector("#why");
-    if (why.scrollHeight > why.clientHeight) why.querySelector(".trail .current")?.scrollIntoView({ block: "nearest" });
+    if (!isFirst && why.scrollHeight > why.clientHeight) why.querySelector(".trail .current")?.scrollIntoView({ block: "nearest" });
   });
   player.addEventListener("follow", () => diagram?.redraw());
   player.addEventListener("rest", remember);
@@ -56,8 +57,10 @@
   // Shows the tab that the address names. For a moment, it leaves a tab that cannot show the moment.
   function recallTab() {
     const { name, query, isWhole } = readAddress();
-    if (isWhole) tabs.showFirst();
-    if (isWhole || query.size) table?.recall(query);
+    if (isWhole) {
+      tabs.showFirst();
+      table?.recall(query);
+    }
     if (tabs.show(query.get("tab") ?? name)) return;
     const [, what] = /^(moment|event|time|op|follow)-/.exec(name) ?? [];
     if (what === "event" ? find("#messages")?.hidden : what && tabs.isWide) {

@@ -79,8 +79,13 @@ pub(super) fn view(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
             }
         }
         @if results.validity == Validity::True && run.problem.is_none() {
-            div.verdict {
-                h2 { "The run is valid" @if let Some(caveat) = &results.caveat { ", but " (printable(caveat)) } }
+            div.verdict.caveat[results.caveat.is_some()] {
+                @if results.caveat.is_some() {
+                    h2 { "Caveat" }
+                    p.headline { b { (printable(&run.closing())) } }
+                } @else {
+                    h2 { "The run is valid" }
+                }
                 (evidence(run, shown))
                 p { "See its " a href="#overview" { "figures" } " and the " a href="#results" { "results" } " of its checkers." }
             }
@@ -88,7 +93,7 @@ pub(super) fn view(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
         @if !results.warnings.is_empty() {
             div.problem.warning {
                 h2 { "Warnings" }
-                @for warning in &results.warnings { p { (printable(warning)) } }
+                @for warning in &results.warnings { (warning_view(warning, &results.commands)) }
             }
         }
         @if !run.node_errors.causes.is_empty() {
@@ -96,6 +101,19 @@ pub(super) fn view(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
                 h2 { "Errors of nodes" }
                 (node_errors(&run.node_errors.causes))
             }
+        }
+    }
+}
+
+/// Returns a warning. If it ends with one of these commands, the user can copy that.
+fn warning_view(warning: &str, commands: &[String]) -> Markup {
+    let split = commands
+        .iter()
+        .find_map(|command| Some((warning.strip_suffix(command)?, command)));
+    html! {
+        @match split {
+            Some((text, command)) => { p { (printable(text)) } pre.replay { (printable(command)) } }
+            None => p { (printable(warning)) },
         }
     }
 }

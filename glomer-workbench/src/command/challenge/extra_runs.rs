@@ -173,10 +173,9 @@ impl Series<'_> {
             let text = format!("{headline}. To see that run:");
             if let Some(kept) = &mut official.stored {
                 let command = self.test_command(&report.case.shareable(), extra.seed);
-                kept.report
-                    .results
-                    .warnings
-                    .push(format!("{text} {command}"));
+                let results = &mut kept.report.results;
+                results.warnings.push(format!("{text} {command}"));
+                results.commands.push(command);
             }
             let warning = Blocks::command(text, self.test_command(&report.case, extra.seed));
             official.outcome.warnings.push(warning.to_string());

@@ -172,6 +172,7 @@ fn load_folder(folder: Folder<'_>, workload: Option<&str>) -> io::Result<StoredR
         report.results.caveat = summary.caveat().map(str::to_owned);
     }
     report.results = stored.complete(report.results);
+    report.results.commands.clone_from(&summary.commands);
 
     let shared = report.case.shareable();
     Ok(StoredRun {

@@ -77,9 +77,9 @@ class Film {
   }
 
   // Shows the cluster at a time, and the messages at a position: the index of an event, with the share of
-  // the way to the next one.
-  show(position, time) {
-    const shown = this.#journey ? this.#arrows.filter((arrow) => this.#journey.carries(arrow)) : this.#arrows;
+  // the way to the next one. `isFiltered` hides the messages without the followed value.
+  show(position, time, isFiltered) {
+    const shown = this.#journey && isFiltered ? this.#arrows.filter((arrow) => this.#journey.carries(arrow)) : this.#arrows;
     this.#stage?.show(shown, position, time, this.faults(time), { cited: this.cited, chosen: this.node, informed: this.#journey?.at(time) });
   }
 

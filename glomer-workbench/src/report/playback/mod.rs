@@ -70,9 +70,9 @@ pub(super) fn stage() -> Markup {
     html! { svg.stage xmlns=(SVG) role="group" aria-label="The cluster at the selected moment" {} }
 }
 
-/// Returns the legend of [`stage`]. `marked` says what orange messages mean.
+/// Returns the legend of [`stage`], and its filter. `marked` says what orange messages mean.
 pub(super) fn stage_legend(marked: &str) -> Markup {
-    legend::view(&[
+    let legend = legend::view(&[
         (Swatch::Dot, "server", "between nodes"),
         (Swatch::Dot, "client", "client"),
         (Swatch::Dot, "fail", "error"),
@@ -82,7 +82,8 @@ pub(super) fn stage_legend(marked: &str) -> Markup {
         (Swatch::Dashes, "nemesis", "held link"),
         (Swatch::Arrow, "fail", "blocked only this way"),
         (Swatch::Box, "ok", "has the followed value"),
-    ])
+    ]);
+    html! { (legend) label.only-followed hidden { input type="checkbox" checked; span {} } }
 }
 
 /// Returns the field for the value to follow.

@@ -54,6 +54,7 @@ class Player extends EventTarget {
       event.preventDefault();
       this.#follow(event.target.elements.value.value.trim(), true).then(() => this.dispatchEvent(new Event("rest")));
     });
+    this.#find(".only-followed")?.addEventListener("input", () => this.#animate());
     window.addEventListener("resize", () => this.timeline.draw());
   }
 
@@ -167,7 +168,8 @@ class Player extends EventTarget {
   // Shows the clock and the clusters at this share of the time to the next moment.
   #animate(next = null, share = 0) {
     const time = next ? this.time + (next.time - this.time) * share : this.time;
-    this.#films.forEach((film, i) => film.show(next ? film.at + Math.min(next.at[i] - film.at, 1) * share : film.at, time));
+    const isFiltered = this.#find(".only-followed input")?.checked;
+    this.#films.forEach((film, i) => film.show(next ? film.at + Math.min(next.at[i] - film.at, 1) * share : film.at, time, isFiltered));
     const letter = (i) => (this.#films.length > 1 ? `${"AB"[i]}: ` : "");
     const faults = new Set(this.#films.flatMap((film, i) => film.faults(time).map(({ kind }) => letter(i) + kind)));
     const position = this.step < 0 && this.operation ? `operation ${this.operation.index}` : `event ${count(Math.max(this.step, 0))} of ${count(this.#lead.run.steps)}`;
@@ -310,6 +312,8 @@ class Player extends EventTarget {
     const films = this.#films;
     const ticket = ++this.#following;
     this.#find(".follow input").value = this.#followed = value;
+    this.#find(".only-followed").hidden = !value;
+    this.#find(".only-followed span").textContent = `Show only messages with ${value}`;
     const begins = await Promise.all(films.map((film) => film.follow(value)));
     if (ticket !== this.#following) return true;
     const times = await Promise.all(films.map((film, i) => film.timeOf(begins[i])));
@@ -412,12 +416,13 @@ function onKeys(actionOf) {
   });
 }
 
-// Returns the parts of the address. It has the whole selection if it is empty, or if the page wrote it.
+// Returns the parts of the address. It has the whole selection if it is empty, if the page wrote it, or if it has a
+// query, which no link in the page has.
 function readAddress() {
   const [, name, query] = /^#?([^?]*)\??(.*)/s.exec(location.hash);
   // Unlike `decodeURIComponent`, this accepts a stray percent sign.
   const decoded = new URLSearchParams(`name=${name.replaceAll("+", "%2B").replaceAll("&", "%26")}`).get("name");
-  return { name: decoded, query: new URLSearchParams(query), isWhole: !name || Boolean(window.history.state?.isWhole) };
+  return { name: decoded, query: new URLSearchParams(query), isWhole: !name || Boolean(query || window.history.state?.isWhole) };
 }
 
 // Calls a function when the address changes, and when the user clicks a link to the current address.
