@@ -11,11 +11,11 @@ use super::browser::run_scripts;
 use crate::GLOMER;
 
 const BATCH: &str = include_str!("../../../../tests/nodes/batch.py");
-const CONTRACT: &str = include_str!("../../../../tests/nodes/contract.py");
+pub(super) const CONTRACT: &str = include_str!("../../../../tests/nodes/contract.py");
 const CHALLENGER: &str = include_str!("../../../../tests/nodes/challenger.py");
 
 /// The fourth request to n1 makes it log an error, or crash.
-const ERRING: &str = r#"
+pub(super) const ERRING: &str = r#"
 import json, sys
 count = 0
 for line in sys.stdin:
@@ -68,7 +68,7 @@ const READ_PAGE: &str = "const texts = (selector) => all(selector).map((it) => i
     const figure = (it) => Number(it.textContent.replaceAll(',', ''));
     return {
         closing: find('.closing').textContent,
-        reasons: texts('#why .headline'),
+        reasons: texts('#why .reason .headline'),
         warnings: texts('#why .warning > p'),
         tiles: Object.fromEntries(all('.tiles div').map((it) => [it.firstChild.textContent, figure(it.lastChild)])),
         table: Object.fromEntries(all('table.figures tbody tr').map((it) => [it.cells[0].textContent, [...it.cells].slice(1, 5).map(figure)])),
@@ -160,10 +160,14 @@ fn the_caveat_of_a_challenge_heads_its_page_and_its_entry() {
     let warnings = ran.sandbox.results()["warnings"].to_string();
     assert!(warnings.contains("To see that run: "), "{warnings}");
     assert!(!warnings.contains("in-order"), "{warnings}");
-    let script = "return find('.closing').textContent";
+    let script = "const color = (element) => window.getComputedStyle(element).color;
+        return [find('.closing').textContent, find('#why .headline').textContent,
+            color(find('#why h2')) === color(find('#why .warning h2')),
+            find('#why .replay').textContent.includes(' test '), find('#why .replay + button').textContent]";
     let visits = [ran.dir.clone(), ran.dir.join("explained")];
     if let Some(pages) = run_scripts(&visits.each_ref().map(|dir| (dir, "", script))) {
-        assert_eq!(pages, [json!(closing), json!(closing)]);
+        let expected = json!([closing, closing, true, true, "Copy"]);
+        assert_eq!(pages, [expected.clone(), expected]);
     }
 }
 

@@ -4,6 +4,7 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
+use glomer_test_support::Server;
 pub(crate) use glomer_test_support::browser;
 use scraper::{Html, Selector};
 use serde_json::{Value, json};
@@ -13,6 +14,19 @@ use super::sample::Report;
 
 /// Returns the page after its scripts have run, and the messages that they wrote to the console.
 fn open(browser: &Path, file: &Path, fragment: &str) -> (Html, Vec<String>) {
+    open_address(browser, &format!("file://{}{fragment}", file.display()))
+}
+
+/// Returns a page of a server after its scripts have run, or `None` if the machine has no browser.
+pub(crate) fn served(server: &Server, path: &str) -> Option<Html> {
+    let separator = if path.contains('?') { '&' } else { '?' };
+    let address = format!("http://{}{path}{separator}{}", server.address, server.query);
+    let (page, console) = open_address(&browser()?, &address);
+    assert_eq!(console, [""; 0]);
+    Some(page)
+}
+
+fn open_address(browser: &Path, address: &str) -> (Html, Vec<String>) {
     let profile = TempDir::new().unwrap();
     let output = Command::new(browser)
         .args([
@@ -38,7 +52,7 @@ fn open(browser: &Path, file: &Path, fragment: &str) -> (Html, Vec<String>) {
             "--virtual-time-budget=60000",
         ])
         .arg(format!("--user-data-dir={}", profile.path().display()))
-        .arg(format!("file://{}{fragment}", file.display()))
+        .arg(address)
         .output()
         .unwrap();
     let stderr = String::from_utf8_lossy(&output.stderr);
@@ -70,6 +84,14 @@ fn open(browser: &Path, file: &Path, fragment: &str) -> (Html, Vec<String>) {
 /// - `seek(share)`: clicks the time line at this share of the run
 /// - `saved()`: returns the file that saves the diagram
 pub(crate) fn run_scripts(visits: &[(&impl AsRef<Path>, &str, &str)]) -> Option<Vec<Value>> {
+    run_scripts_in((1280, 800), visits)
+}
+
+/// The same, in a window of this width and height.
+pub(crate) fn run_scripts_in(
+    (width, height): (u32, u32),
+    visits: &[(&impl AsRef<Path>, &str, &str)],
+) -> Option<Vec<Value>> {
     let browser = browser()?;
     let reader = TempDir::new().unwrap();
     let file = reader.path().join("reader.html");
@@ -83,7 +105,7 @@ pub(crate) fn run_scripts(visits: &[(&impl AsRef<Path>, &str, &str)]) -> Option<
             };
             let parameters = "{page, window, find, all, until, press, seek, saved}";
             format!(
-                "await runScript('file://{}{fragment}', async ({parameters}) => {{ {script} }});\n",
+                "await runScript('file://{}{fragment}', {width}, {height}, async ({parameters}) => {{ {script} }});\n",
                 index.display()
             )
         })
@@ -105,7 +127,7 @@ pub(crate) fn run_scripts(visits: &[(&impl AsRef<Path>, &str, &str)]) -> Option<
     )
 }
 
-fn texts(page: &Html, selector: &str) -> Vec<String> {
+pub(crate) fn texts(page: &Html, selector: &str) -> Vec<String> {
     let selector = Selector::parse(selector).unwrap();
     page.select(&selector)
         .map(|element| element.text().collect())

@@ -17,20 +17,23 @@ use glomer_workbench::internal::report::compare::{ComparedRun, page};
 use serde_json::json;
 use tempfile::TempDir;
 
-use super::browser::{fits, run_scripts};
+use super::agreement::{batching, run};
+use super::browser::{fits, run_scripts, served, texts};
 use super::sample::{Net, Report};
 
-/// Returns the page that compares two runs, each with its name, the folder of its page and its journal.
+/// Returns the page that compares two runs, each with its name, the folder of its logs and its journal.
 fn page_of(sides: [(&str, &Path, Journal); 2]) -> io::Result<String> {
     let workload = AnyWorkload::new(Broadcast::default());
     let history = History::default();
+    let nodes = ["n0", "n1"].map(str::to_owned);
     let checked = Verdicts::of_workload(Verdict::new(true));
     let results = Results::of_history(&history, &checked, Explanation::default(), Vec::new());
     let sides =
         sides.map(|(name, dir, journal)| (name, dir, Run::recorded(history.clone(), journal)));
-    let inputs = sides
-        .each_ref()
-        .map(|(.., run)| ReportInput::new(&workload, run, &results));
+    let inputs = sides.each_ref().map(|(.., run)| ReportInput {
+        nodes: &nodes,
+        ..ReportInput::new(&workload, run, &results)
+    });
     let addresses = sides.each_ref().map(|(name, ..)| format!("{name}/"));
     let runs = [0, 1].map(|side| ComparedRun {
         name: sides[side].0,
@@ -71,21 +74,13 @@ fn comparison_with_timers(timers: &[i64]) -> Report {
         }
         net.0
     };
-    let run = |is_lost: bool| {
-        Report::with(|parts| {
-            parts.journal = journal(is_lost);
-            parts.states = format!(r#"states("n0",[[0,0,0,"{is_lost}"]],null,1)"#);
-        })
-    };
     let dir = TempDir::new().unwrap();
-    let runs = [("left", run(true)), ("right", run(false))];
-    for (name, run) in &runs {
-        fs::create_dir_all(dir.path().join(name).join("messages")).unwrap();
-        for file in ["index.html", "messages/n0.states.js"] {
-            fs::write(dir.path().join(name).join(file), run.file(file)).unwrap();
-        }
-    }
     let folders = ["left", "right"].map(|name| dir.path().join(name));
+    for (folder, is_lost) in folders.iter().zip([true, false]) {
+        let states = format!(r#"states("n0",[[0,0,0,"{is_lost}"]],null,1)"#);
+        fs::create_dir_all(folder.join("node-logs")).unwrap();
+        fs::write(folder.join("node-logs/n0.states.js"), states).unwrap();
+    }
     let page = page_of([
         ("left", &folders[0], journal(true)),
         ("right", &folders[1], journal(false)),
@@ -155,7 +150,7 @@ fn the_page_opens_at_the_first_difference_and_marks_it() {
             json!([
                 "The runs differ from 4.003 s on. left: gossip from n0 to n1 dropped by a partition. right: gossip from n0 to n1 received. Show it",
                 2,
-                "4.003 s · event 7 of 8 · partition",
+                "4.003 s · event 7 of 8",
                 2,
                 1,
                 1
@@ -178,10 +173,61 @@ fn the_comparison_fits_a_phone_and_a_desktop() {
 }
 
 #[test]
-fn an_error_names_a_run_whose_page_has_no_data() {
-    let dir = TempDir::new().unwrap();
-    fs::write(dir.path().join("index.html"), "<html>").unwrap();
-    let side = || ("Monday's run", dir.path(), Journal::default());
-    let error = page_of([side(), side()]).unwrap_err().to_string();
-    assert_eq!(error, "Monday's run: the page lacks its data");
+fn the_timeline_has_the_faults_of_both_runs_and_lasts_as_long_as_the_longer_one() {
+    // The first run has more events, and ends earlier.
+    let test = "test -w broadcast --node-count 2 --nemesis-interval 1 --probes false --seed 1";
+    let ran = run(
+        &batching("False"),
+        &format!("{test} --nemesis partition --time-limit 3 --rate 100"),
+    );
+    let slow = "--nemesis pause --time-limit 30 --rate 1 --clock virtual --no-shrink --bin node.py";
+    ran.sandbox.glomer(&format!("{test} {slow}"));
+    let first = ran
+        .dir
+        .file_name()
+        .unwrap()
+        .to_str()
+        .unwrap()
+        .replace('+', "%2B");
+    let answer = ran
+        .sandbox
+        .serve("store")
+        .get(&format!("/compare?run=/broadcast/{first}&run=/latest"));
+    ran.sandbox
+        .write("compared.html", answer.split_once("\r\n\r\n").unwrap().1);
+
+    let script = "const seconds = () => Number(/^([0-9.]+) s/.exec(find('.now').value)?.[1]);
+        const rows = all('.timeline text.row').map((it) => it.lastChild.textContent);
+        seek(0.6);
+        await until(() => seconds() > 20 && seconds() < 30);
+        press('End');
+        await until(() => seconds() > 30);
+        return rows";
+    if let Some(rows) = run_scripts(&[(&ran.sandbox.path("compared.html"), "", script)]) {
+        assert_eq!(
+            rows[0],
+            json!(["A: partition", "A: operations", "B: pause", "B: operations"])
+        );
+    }
+}
+
+#[test]
+fn two_checked_histories_have_no_messages_to_compare() {
+    let ran = run(
+        &batching("False"),
+        "test -w broadcast --time-limit 1 --seed 1",
+    );
+    for name in ["one", "other"] {
+        let check = format!("check -w broadcast --report checked/{name} store/latest/history.edn");
+        ran.sandbox.expect(&check, 0, "");
+    }
+    if let Some(page) = served(
+        &ran.sandbox.serve("checked"),
+        "/compare?run=/one&run=/other",
+    ) {
+        assert_eq!(
+            texts(&page, ".difference"),
+            ["Neither run has messages to compare."]
+        );
+    }
 }

@@ -1,6 +1,7 @@
 //! Timers, broken invariants and panics on the first screen, in a real browser.
 
 use std::panic::{UnwindSafe, catch_unwind};
+use std::path::Path;
 use std::{fs, thread};
 
 use glomer_runtime::prelude::*;
@@ -11,9 +12,28 @@ use glomer_test_support::{Sandbox, write_executable};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
+use super::agreement::run;
+use super::browser::run_scripts;
 use super::sample::Report;
 use super::screen::{failing, look};
 use crate::GLOMER;
+
+/// An echo node that reports its steps as a node in Rust does, and whose third request ends it.
+const FATAL: &str = r#"#!/usr/bin/env -S python3 -S -E
+import json, sys
+def reply(request, kind, **body):
+    body = {"type": kind, "in_reply_to": request["body"]["msg_id"], **body}
+    print(json.dumps({"src": request["dest"], "dest": request["src"], "body": body}), flush=True)
+for line in sys.stdin:
+    turn = json.loads(line)
+    for _ in range(turn["body"]["messages"]):
+        request = json.loads(sys.stdin.readline())
+        if request["body"]["msg_id"] == 3:
+            reply(turn, "clock_ok", next=None, record={"steps": [{"input": {"message": request["id"]}, "end": "fatal"}]})
+            sys.exit("the handler panicked")
+        reply(request, request["body"]["type"] + "_ok", echo=request["body"].get("echo"))
+    reply(turn, "clock_ok", next=None)
+"#;
 
 /// A node whose lamp is lit only between two timers of the same moment, a second after each request.
 #[derive(Debug, Default)]
@@ -192,6 +212,34 @@ fn the_page_opens_at_a_panic() {
         return;
     };
     assert_eq!(seen, json!([[], ["reports an error"], true]));
+}
+
+#[test]
+fn a_panic_is_marked_in_the_timeline_and_the_headline_leads_to_it() {
+    let fragile = |_: &glomer_runtime::Init| Lamp {
+        is_fragile: true,
+        ..Lamp::default()
+    };
+    let report = report_of(|| echo_test().run_with(fragile).assert_valid());
+    assert_leads_to_failure(report.as_ref(), "reports an error");
+}
+
+#[test]
+fn a_panic_that_ends_a_process_is_marked_too() {
+    let ran = run(FATAL, "test -w echo --node-count 1 --time-limit 3 --seed 1");
+    assert_leads_to_failure(&ran.dir, "panics and exits");
+}
+
+fn assert_leads_to_failure(dir: &Path, what: &str) {
+    let script = "await until(() => find('.lamport .failure.here'));
+        press('Home');
+        await until(() => !find('.lamport .failure.here'));
+        find('.headline a').click();
+        await until(() => find('.lamport .failure.here'));
+        return [find('.timeline .failure title').textContent.replace(/^n\\d /, ''), find('.lamport .failure text').textContent]";
+    if let Some(seen) = run_scripts(&[(&dir, "", script)]) {
+        assert_eq!(seen, [json!([what, what])]);
+    }
 }
 
 #[test]

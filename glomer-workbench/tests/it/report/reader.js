@@ -1,7 +1,7 @@
 // Opens a page, runs a script in it, and writes the result to this document.
-async function runScript(address, script) {
+async function runScript(address, width, height, script) {
   const frame = document.createElement("iframe");
-  Object.assign(frame.style, { width: "1280px", height: "800px", border: "0" });
+  Object.assign(frame.style, { width: `${width}px`, height: `${height}px`, border: "0" });
   const loaded = new Promise((resolve) => (frame.onload = resolve));
   frame.src = address;
   document.body.append(frame);

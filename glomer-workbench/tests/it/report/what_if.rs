@@ -3,10 +3,12 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use glomer_test_support::{Sandbox, Server};
 use serde_json::{Value, json};
 
 use super::agreement::{Ran, batching, run};
-use super::browser::run_scripts;
+use super::browser::{run_scripts, served, texts};
+use crate::GLOMER;
 
 /// Presses *Run it and compare* on the page of the run in `dir`. Returns the folder of the changed run.
 fn what_if(ran: &Ran, dir: &Path, change: &str) -> PathBuf {
@@ -14,9 +16,7 @@ fn what_if(ran: &Ran, dir: &Path, change: &str) -> PathBuf {
     let path = dir.strip_prefix(&store).unwrap().join("index.html");
     let page = format!("/{}", path.display());
     let server = ran.sandbox.serve("store");
-    let html = server.get(&page);
-    let (_, token) = html.split_once("\"glomer-serve\" content=\"").expect(&html);
-    let token = token.split('"').next().unwrap();
+    let token = server.token();
     let page = page.replace('+', "%2B");
     let answer = server.post(
         "/what-if",
@@ -90,22 +90,105 @@ fn a_delay_keeps_the_delivery_of_a_dropped_message() {
     let test = "test -w broadcast --node-count 2 --time-limit 5 --rate 20 --nemesis partition \
                 --nemesis-interval 1 --seed 1";
     let ran = run(&batching("False"), test);
-    let script =
-        "const change = await until(() => /deliver:[^ ]+/.exec(find('.changes').textContent)?.[0]);
-        return [change, find('.event .tag').textContent]";
+    let script = r"return until(() => /deliver:\S+/.exec(find('.changes').textContent)?.[0])";
     let Some(opened) = run_scripts(&[(&ran.dir, "", script)]) else {
         return;
     };
-    assert_eq!(opened[0][1], "dropped");
-
-    let deliver = opened[0][0].as_str().unwrap();
+    let deliver = opened[0].as_str().unwrap();
     let delivered = what_if(&ran, &ran.dir, deliver);
     let late = what_if(
         &ran,
         &delivered,
         &format!("{}:1", deliver.replace("deliver", "delay")),
     );
-    let [before, after] = [delivered, late].map(|dir| comparison(&dir).unwrap());
-    assert_eq!(after[1], json!([before[1][1], before[1][1]]));
-    assert_eq!(after[2], json!([]));
+    let script = "return find('.difference').textContent";
+    let said = &run_scripts(&[(&late.join("compare.html"), "", script)]).unwrap()[0];
+    let schedule: Value =
+        serde_json::from_slice(&fs::read(late.join("schedule.json")).unwrap()).unwrap();
+    assert_eq!(schedule["message-changes"][0], deliver);
+    assert!(!said.as_str().unwrap().contains("dropped"), "{said}");
+    assert_eq!(comparison(&late).unwrap()[2], json!([]));
+}
+
+#[test]
+fn a_changed_run_says_so_and_names_its_message_as_the_details_do() {
+    let test = "test -w broadcast --node-count 2 --time-limit 3 --rate 20 --seed 1";
+    let ran = run(&batching("False"), test);
+    let changed = what_if(&ran, &ran.dir, "drop:n0:n1:2");
+    let titles = "return [page.title, find('h1').textContent, all('main > p').at(-1).textContent]";
+    let details = "return until(() => all('.event p')[1]?.textContent)";
+    let comparison = changed.join("compare.html");
+    let Some(seen) = run_scripts(&[(&changed, "", titles), (&comparison, "", details)]) else {
+        return;
+    };
+    let link = "Compare both runs: What if message 2 from n0 to n1 had been lost?";
+    assert_eq!(
+        seen[0],
+        json!([
+            "broadcast, what if: invalid · glomer",
+            "broadcast, what if invalid",
+            link
+        ])
+    );
+    assert!(
+        seen[1]
+            .as_str()
+            .unwrap()
+            .contains("Message 2 from n0 to n1, #"),
+        "{seen:?}"
+    );
+}
+
+#[test]
+fn the_server_sends_a_page_as_it_was_written_and_its_links_apart() {
+    let test = "test -w broadcast --node-count 2 --time-limit 3 --rate 20 --seed 1";
+    let ran = run(&batching("False"), test);
+    what_if(&ran, &ran.dir, "drop:n0:n1:2");
+    let server = ran.sandbox.serve("store");
+    assert!(!server.get("/latest/index.html").contains(&server.token()));
+    let policy = "cross-origin-resource-policy: same-origin";
+    assert!(
+        server
+            .get("/latest/links.js")
+            .to_lowercase()
+            .contains(policy)
+    );
+
+    let Some(page) = served(&server, "/latest/original/index.html") else {
+        return;
+    };
+    assert_eq!(
+        texts(&page, ".brand a, main > p a"),
+        ["All runs", "Compare both runs"]
+    );
+    let page = served(&server, "/latest/compare.html").unwrap();
+    assert_eq!(texts(&page, ".brand a"), ["All runs"]);
+    assert!(texts(&page, ".what-if form").contains(&"Run it and compare".to_owned()));
+}
+
+#[test]
+fn a_server_in_another_folder_names_the_folder_of_the_test() {
+    let test = "test -w broadcast --node-count 2 --time-limit 1 --seed 1";
+    let ran = run(&batching("False"), test);
+    let elsewhere = Sandbox::new(GLOMER);
+    let server = Server::start(
+        elsewhere
+            .command("serve --store")
+            .arg(ran.sandbox.path("store")),
+    );
+    let form = format!(
+        "token={}&run=/latest/index.html&change=drop:n0:n1:1",
+        server.token()
+    );
+    let folder = ran.sandbox.dir().canonicalize().unwrap();
+    let advice = format!("Start `glomer serve` in {}, ", folder.display());
+    for agreed in ["", "&agreed=\"--bin node.py\""] {
+        let answer = server.post("/what-if", &format!("{form}{agreed}"));
+        assert!(answer.contains(&advice), "{answer}");
+        assert_eq!(
+            answer.contains("Back to the list"),
+            !agreed.is_empty(),
+            "{answer}"
+        );
+    }
 }
