@@ -68,6 +68,8 @@ pub(super) struct Diagram {
     timers_end: Option<i64>,
     /// The step at which a node failed, with its time.
     pub(super) failure: Option<(usize, i64)>,
+    /// Whether that failure is an exit. A sentence on a failed turn then means the first error, perhaps of another node.
+    is_exit: bool,
     /// The steps at which the marked messages were sent, by their numbers.
     pub(super) marked: BTreeMap<u64, usize>,
     /// These steps with their times, in order.
@@ -289,6 +291,7 @@ pub(super) fn diagram(
         has_timers: !head.timers.is_empty(),
         timers_end: last_timer.map(|timer| timer.time),
         failure: head.failure.map(|failure| (failure.step, failure.time)),
+        is_exit: failed.is_some_and(|turn| turn.failure == TurnFailure::Exit),
         faults: survey.faults,
         marks: survey.marks,
         marked: survey.marked,
@@ -319,6 +322,7 @@ impl Diagram {
                     .find(|(marked, _)| marked == step)
             }
             Subject::Ended(message, time) => Some((*self.marked_ends.get(&(message, time))?, time)),
+            Subject::FailedTurn if self.is_exit => None,
             Subject::FailedTurn => self.failure,
         }
     }
