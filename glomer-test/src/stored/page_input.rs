@@ -16,6 +16,7 @@ use super::folder::NODE_LOGS;
 use crate::checks::finding::Finding;
 use crate::checks::{Arrival, FailedCheck};
 use crate::explanation::collect::incident;
+use crate::explanation::turns::Turn;
 use crate::judge::ending::{Ending, Reader};
 use crate::log_files::LOG;
 use crate::report::Report;
@@ -61,6 +62,8 @@ pub struct ReportInput<'a> {
     pub is_what_if: bool,
     /// Whether the run had virtual time, in which a replay gives each message the same name.
     pub is_virtual: bool,
+    /// All steps of a failed run, if a replay has shown them.
+    pub steps: &'a [Turn],
     /// Names of the nodes.
     pub nodes: &'a [String],
     /// The numbers of the messages that belong to the cited operations.
@@ -172,6 +175,7 @@ impl<'a> ReportInput<'a> {
             is_running: false,
             is_what_if: false,
             is_virtual: matches!(run.timing, Timing::Virtual { .. }),
+            steps: &[],
             nodes: &[],
             sliced: Vec::new(),
             failed: FailedTurn::find(run, results, exited),
@@ -192,6 +196,7 @@ impl<'a> ReportInput<'a> {
             problem: report.problems(),
             unrepeatable: report.inquiry.unrepeatable.as_deref(),
             ending: report.ending(),
+            steps: &report.inquiry.experiments.all_turns,
             is_what_if: !report.case.what_if.is_empty(),
             missed_target: report.missed_target(),
             erring: (report.run.node_errors.causes.first())

@@ -62,7 +62,7 @@
       table?.recall(query);
     }
     if (tabs.show(query.get("tab") ?? name)) return;
-    const [, what] = /^(moment|event|time|op|follow)-/.exec(name) ?? [];
+    const [, what] = /^(moment|event|time|op|step|follow)-/.exec(name) ?? [];
     if (what === "event" ? find("#messages")?.hidden : what && tabs.isWide) {
       (what === "op" ? ["operations", "history"] : ["messages", "operations"]).some((tab) => tabs.show(tab));
     }

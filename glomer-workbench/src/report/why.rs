@@ -18,7 +18,7 @@ use super::clients::ClientNames;
 use super::operations::Ended;
 use super::page::{self, PageParts};
 use super::text::{count, printable};
-use super::{edn_view, lamport};
+use super::{edn_view, lamport, playback};
 
 /// Maximum number of parts of the results that are shown as not valid.
 const MAX_FAILED_PARTS: usize = 5;
@@ -51,7 +51,7 @@ pub(super) fn view(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
         let replay = html! {
             @if reasons.len() == why.decisive {
                 @for trail in &why.trails { (trail_view(trail, shown)) }
-                @if !why.turns.is_empty() { (turns_view(&why.turns, shown)) }
+                @if !why.turns.is_empty() { (turns_view(&why.turns)) }
             }
         };
         let opening = shown.opening.event.filter(|_| reasons.is_empty());
@@ -207,17 +207,15 @@ fn trail_view(trail: &Trail, shown: &PageParts<'_>) -> Markup {
     }
 }
 
-/// Returns the turns. A row leads to the delivery of its message, if the diagram has that.
-fn turns_view(turns: &Turns, shown: &PageParts<'_>) -> Markup {
+/// Returns the turns. Each row leads to its step.
+fn turns_view(turns: &Turns) -> Markup {
     html! {
         div.trail {
             p { b { (turns.heading()) } }
             @for turn in &turns.rows {
                 @let [time, node, call, location, effect] = turn.cells();
-                @let step = turn.cause().and_then(|cause| shown.diagram.step_of(Subject::Ended(cause.id, turn.time)));
-                @let moment = step.map(|(step, _)| format!("#moment-{step}"));
                 p.because {
-                    (linked(&format!("{time}: {node}").into(), moment.as_deref()))
+                    (linked(&format!("{time}: {node}").into(), Some(&playback::step_anchor(turn))))
                     " " (printable(&call)) ": " (printable(&effect)) " " span.note { (printable(&location)) }
                 }
             }

@@ -122,6 +122,14 @@ impl Turn {
         }
     }
 
+    /// Returns the message whose delivery caused the turn.
+    pub fn delivered(&self) -> Option<&Quote> {
+        match &self.input {
+            Input::Message(quote) => Some(quote),
+            _ => None,
+        }
+    }
+
     fn messages(&self) -> impl Iterator<Item = &Quote> {
         self.cause().into_iter().chain(&self.sent)
     }

@@ -23,6 +23,7 @@ use glomer_test::internal::report::Report;
 use glomer_test::internal::stored::folder::{self, SCHEDULE};
 use glomer_test::internal::stored::page_input::ReportInput;
 use glomer_test::internal::stored::stand_in;
+use glomer_test::internal::stored::steps;
 use glomer_test::internal::stored::summary::RunSummary;
 
 use super::results::StoredResults;
@@ -165,6 +166,7 @@ fn load_folder(folder: Folder<'_>, workload: Option<&str>) -> io::Result<StoredR
     inquiry.notes = notes;
     inquiry.original_passes_maelstrom = seen.original_passes_maelstrom;
     inquiry.experiments = summary.experiments();
+    inquiry.experiments.all_turns = steps::read(dir)?.into();
     inquiry.remedy =
         (summary.remedy.as_ref()).and_then(|text| SavingChange::named(&inquiry.trial, text));
     let mut report = Report::new(inquiry);

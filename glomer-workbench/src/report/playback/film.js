@@ -70,9 +70,10 @@ class Film {
   }
 
   // Shows the details of the event at this time. `chosen` is the node that the user has picked, if any.
-  inspect(time, chosen) {
-    this.node = chosen ?? this.#nodeOfEvent();
-    this.inspector.showEvent(this.#event, this.at);
+  // `turn` is the selected step of a node, if any.
+  inspect(time, chosen, turn) {
+    this.node = chosen ?? turn?.node ?? this.#nodeOfEvent();
+    this.inspector.showEvent(turn?.hasEvent === false ? [] : this.#event, this.at);
     this.inspector.showNode(this.node, chosen !== null, this.#arrows, this.at, time, this.faults(time));
   }
 

@@ -9,6 +9,7 @@ class Inspector {
   #root;
   #run;
   #states;
+  #changed;
   #keys = new Map();
 
   // `choose` is called with the name of the node that the user picks, or with null for that of each event.
@@ -16,6 +17,7 @@ class Inspector {
     this.#root = root;
     this.#run = run;
     this.#states = new States(this.#find(".state-now"), run.scene.states, run.folder);
+    this.#changed = new ChangedFields(root, run.scene.changed_fields, run.folder, this.#page());
     const nodes = this.#find(".node select");
     const named = run.names.filter((_, index) => run.kinds[index] !== "client");
     nodes.append(...named.map((name) => new Option(name, name)));
@@ -110,6 +112,7 @@ class Inspector {
     this.#fill(".condition", [...conditions].join(), () => (conditions.size ? [(isDown ? "down: " : "") + [...conditions].join(", ")] : []));
     this.#find(".node").classList.toggle("down", isDown);
     this.#find(".node select").value = isChosen ? name : "";
+    this.#changed.show(name, time);
     this.#states.show(name, time, failure?.step === step && names[failure.node] === name ? failure.state : null);
     this.#fill(".stateless", name, () => (scene.states?.[name] ? [] : [`The run has no states of ${name}.`]));
     this.#showLog(name, time);

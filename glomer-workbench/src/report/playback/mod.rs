@@ -4,6 +4,7 @@
 //! This module has their HTML. The scripts beside it draw them from the messages of the
 //! [diagram](super::lamport) and from the [`scene()`].
 
+mod changed_fields;
 mod labels;
 mod logs;
 mod opening;
@@ -12,6 +13,7 @@ mod states;
 
 use maud::{Markup, html};
 
+pub(super) use self::changed_fields::anchor as step_anchor;
 pub(super) use self::opening::Opening;
 pub(super) use self::scene::scene;
 use super::legend::{self, Swatch};
@@ -24,6 +26,7 @@ pub(super) const SCRIPT: &str = concat!(
     include_str!("bars.js"),
     include_str!("timeline.js"),
     include_str!("state.js"),
+    include_str!("changed_fields.js"),
     include_str!("repeat.js"),
     include_str!("inspector.js"),
     include_str!("film.js"),
@@ -124,6 +127,8 @@ pub(super) fn inspector() -> Markup {
                     span.tag.condition {}
                     select aria-label="Node" { option value="" { "node of the event" } }
                 }
+                div.changed-now {}
+                div.changed-by {}
                 p.stateless {}
                 div.state-now {}
                 div.log-now {}

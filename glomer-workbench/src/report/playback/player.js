@@ -23,6 +23,8 @@ class Player extends EventTarget {
   // For each film, the first event in which the runs differ. Before it, all have the same messages.
   #differences;
   #chosen = null;
+  // The step of a node that an address has selected, or null.
+  #selectedStep = null;
   #followed = "";
   // Resolves once the page has all operations that it can get.
   #loaded;
@@ -72,6 +74,7 @@ class Player extends EventTarget {
 
   // The name of the moment in an address.
   get place() {
+    if (this.#selectedStep) return this.#selectedStep.place;
     return this.operation ? `op-${this.operation.index}` : `moment-${Math.max(this.step, 0)}`;
   }
 
@@ -129,6 +132,20 @@ class Player extends EventTarget {
     return { ...(await this.#momentOf(step)), operation };
   }
 
+  // Returns the moment of a node's step: the delivery of its message, or else its timer or its first message. A step
+  // without an event follows the last one before it.
+  async #momentOfStep([place, at, id, node]) {
+    const { parts, steps, names } = this.#lead.run;
+    const time = Number(at);
+    const turn = { place: place.slice(0, -node.length) + encodeURIComponent(node), node, hasEvent: false };
+    const first = steps ? await parts.from(time) : 0;
+    for (let step = first; (await this.#lead.timeOf(step)) === time; step++) {
+      const isOwn = (arrow) => (id ? arrow.id === Number(id) && arrow.ended === step : arrow.sent === step && names[arrow.src] === node);
+      if ((await parts.at(step)).some(isOwn)) return { ...(await this.#momentOf(step)), turn: { ...turn, hasEvent: true } };
+    }
+    return { time, at: this.#films.map(() => first - 1), turn };
+  }
+
   // Returns the next moment, or null at the end.
   async #next() {
     const films = this.#films;
@@ -151,7 +168,8 @@ class Player extends EventTarget {
     return Math.max(...before) === -Infinity ? null : { time: Math.max(...before), at };
   }
 
-  #enter({ time, at, operation = null }) {
+  #enter({ time, at, operation = null, turn = null }) {
+    this.#selectedStep = turn;
     Object.assign(this, { time, operation });
     this.#films.forEach((film, i) => (film.at = at[i]));
   }
@@ -159,7 +177,7 @@ class Player extends EventTarget {
   // Shows the current moment in all panes.
   #render() {
     this.#find(".notice").textContent = "";
-    this.#films.forEach((film) => film.inspect(this.time, this.#chosen));
+    this.#films.forEach((film) => film.inspect(this.time, this.#chosen, this.#selectedStep));
     this.#lead.inspector.showOperation(this.operation);
     this.#animate();
     this.dispatchEvent(new Event("select"));
@@ -338,23 +356,28 @@ class Player extends EventTarget {
   }
 
   // Selects what the address names: #moment-1234 or #event-1234 for an event, #time-500000 for a time in ns, #op-12 for
-  // an operation, or #follow-42 for a value. A link changes only what it names. Returns whether it named a moment.
+  // an operation, #step-500000-7-n1 for a step, or #follow-42 for a value. A link changes only what it names. Returns whether it named a moment.
   async recall({ name, query, isWhole } = readAddress()) {
-    const [, what, which] = /^(moment|event|time|op|follow)-(.*)/s.exec(name) ?? [];
+    const [, what, which] = /^(moment|event|time|op|step|follow)-(.*)/s.exec(name) ?? [];
     const number = /^-?\d+$/.test(which) ? Number(which) : NaN;
     const { scene, names } = this.#lead.run;
     if (isWhole) this.#chosen = names.includes(query.get("node")) ? query.get("node") : what ? null : scene.opening_at?.node ?? null;
 
-    let isKnown = !Number.isNaN(number);
+    const step = /^step-(-?\d+)-(\d*)-(.+)/s.exec(name);
+    // The link of a step names its node.
+    if (step && !isWhole) this.#chosen = null;
+
+    let isKnown = what === "step" ? names.includes(step?.[3]) : !Number.isNaN(number);
     if (what === "op" && !this.operations.find(number)) await this.#loaded;
     if (what === "follow") isKnown = Boolean(this.#find(".follow")) && (await this.#follow(which, true));
     else if (what === "op") isKnown = Boolean(this.operations.find(number));
     if (what ? !isKnown : isWhole) await this.#go(this.#decisive(), false);
     else if (what === "op") await this.#go(this.#momentOfOperation(this.operations.find(number)), false);
+    else if (what === "step") await this.#go(this.#momentOfStep(step), false);
     else if (what === "time") await this.#go(this.#momentFrom(number), false);
     else if (what && what !== "follow") await this.#go(this.#momentNear(number), false);
     if (what && !isKnown) {
-      const kind = { op: "operation", follow: "message with the value", time: "time" }[what] ?? "event";
+      const kind = { op: "operation", follow: "message with the value", step: "step", time: "time" }[what] ?? "event";
       this.#find(".notice").textContent = `This page has no ${kind} ${which}, so it shows the moment at which it usually opens.`;
     }
 

@@ -13,6 +13,7 @@ use glomer_test::internal::report::diagram::words;
 use glomer_test::internal::stored::page_input::ReportInput;
 use serde::Serialize;
 
+use super::changed_fields;
 use super::labels::label;
 use super::logs::{self, TimedLog};
 use super::opening::{NodeAt, Opening};
@@ -80,6 +81,8 @@ struct Scene<'a> {
     logs: Vec<TimedLog<'a>>,
     /// The files with the states of nodes, by the names of the nodes.
     states: BTreeMap<&'a str, String>,
+    /// The file with the changes of the steps.
+    changed_fields: Option<String>,
 }
 
 #[derive(Serialize)]
@@ -175,6 +178,7 @@ pub(in crate::report) fn scene(
         replay: run.is_virtual.then_some(run.replay),
         logs: logs::timed(dir, &paths, opening.time(operations))?,
         states: states::copy(dir, &paths)?,
+        changed_fields: changed_fields::write(dir, run.steps)?,
     };
     Ok(json(&scene))
 }
