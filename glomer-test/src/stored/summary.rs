@@ -95,7 +95,7 @@ pub struct RunSummary {
     #[serde(default, skip_serializing_if = "Stall::is_empty")]
     pub stall: Stall,
     /// The turns that led to the failure.
-    #[serde(default, skip_serializing_if = "Turns::is_empty")]
+    #[serde(default, skip_serializing_if = "Turns::is_default")]
     pub turns: Turns,
     /// What a node logged when it got the request that failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -17,7 +17,7 @@ fn the_explanation_is_printed_before_the_verdict() {
     let printed = stdout(&output);
     assert_eq!(output.status.code(), Some(1), "{printed}");
     let why = &printed[printed.find("Why: ").unwrap()..];
-    let (why, ways) = why.split_once("Report: ").unwrap();
+    let (why, ways) = why.split_once("All steps: ").unwrap();
     assert!(ways.ends_with("\nAnalysis invalid!\n"), "{ways}");
     assert_eq!(why, "\
 Why: value 7 is lost.
@@ -35,6 +35,6 @@ The write of 7 (operation 2):
     let page = sandbox.path("store/latest/index.html");
     let page = std::fs::read_to_string(page).unwrap();
     let first = why.lines().next().unwrap().trim_start_matches("Why: ");
-    assert!(page.contains(&format!("<b>{first}</b>")), "{first}");
+    assert!(page.contains(&format!(">{first}</a></b>")), "{first}");
     assert!(page.contains("Why the run is not valid"));
 }

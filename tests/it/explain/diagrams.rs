@@ -58,7 +58,7 @@ fn explain_draws_the_subjects_of_a_large_run_and_all_of_it_on_request() {
     for id in 0..results["net"]["all"]["send-count"].as_u64().unwrap() {
         assert!(all.contains(&format!(" #{id} ")), "#{id} is missing");
     }
-    assert!(!all.contains("Left out: "));
+    assert!(!all.contains("\nLeft out: "));
 }
 
 #[test]
@@ -78,12 +78,12 @@ fn a_run_that_cannot_become_smaller_has_its_diagram_and_its_command() {
     for part in [
         "Found no smaller run that fails in the same way (1 operation, 1 fault).\n",
         "\nWhy: value ",
-        ": dropped by a partition",
         "\nTo repeat this run:\n",
     ] {
         assert!(text.contains(part), "{part:?} is not in:\n{text}");
     }
     // The partition drops the message in its last moment.
+    let (text, _) = glomer(dir.path(), "explain store/latest");
     let (_, later) = text.split_once(": dropped by a partition").unwrap();
     assert!(
         !text.replace(later, "").contains("partition ends"),

@@ -6,6 +6,7 @@ use glomer_runtime::sim::{Latency, Turn, ms, secs};
 use glomer_test::faults::TailLatency;
 use glomer_test::workloads::{GCounter, GSet, LinKv, UniqueIds};
 use glomer_test::{Test, Tests};
+use glomer_test_support::in_one_line;
 use glomer_test_support::{Sandbox, has_tracer};
 use serde_json::{Value, json};
 
@@ -154,7 +155,13 @@ fn a_harmless_stale_read_is_not_named() {
 #[test]
 fn the_turns_of_a_lost_update_have_both_writes() {
     let text = failure(race().nodes(1).run::<racing::State>());
-    assert_eq!(text.matches(r#"sent write key="sum""#).count(), 2, "{text}");
+    assert_eq!(
+        in_one_line(&text)
+            .matches(r#"sent write key="sum""#)
+            .count(),
+        2,
+        "{text}"
+    );
 }
 
 /// The classic bug of challenge 4: a plain read of `seq-kv`.
@@ -260,7 +267,7 @@ mod resending {
 }
 
 #[test]
-fn each_operation_of_a_smallest_run_has_its_turn() {
+fn the_operation_that_displaces_a_value_has_its_row() {
     let additions = schedule("g-set", &[(0, "add", "4"), (0, "add", "35")], json!([]));
     let test = Test::new(GSet::default()).schedule(additions).probes(false);
     let tests = test.run::<resending::State>();
@@ -268,19 +275,8 @@ fn each_operation_of_a_smallest_run_has_its_turn() {
         .smallest()
         .map_or(tests.refused().unwrap(), |smallest| &smallest.outcome);
     assert_eq!(shown.run.schedule.operations.len(), 2);
-    let rows = shown.results.why.turns.rows.iter();
-    let mut of_second =
-        rows.filter(|turn| turn.cause().is_some_and(|cause| cause.operation == Some(2)));
-    let changes = &of_second
-        .next()
-        .expect("the second addition has a row")
-        .changes;
-    assert!(
-        changes
-            .iter()
-            .any(|(path, _)| path.starts_with("unconfirmed")),
-        "{changes:?}"
-    );
+    let why = shown.why();
+    assert!(why.contains("removed it from `unconfirmed`"), "{why}");
 }
 
 /// The bug: a late total replaces a newer one.

@@ -96,7 +96,7 @@ fn a_challenge_ends_with_why_and_a_hash_set_costs_one_sentence() {
 }
 
 #[test]
-fn a_run_has_its_diagram_above_the_end() {
+fn a_run_has_its_faults_above_the_end() {
     let text = command(
         "test -q -w broadcast --bin ./flood --node-count 3 --time-limit 5 --rate 10 --latency 10 \
          --nemesis partition --nemesis-interval 1 --clock virtual --turn-latency 0 --seed 1",
@@ -187,7 +187,7 @@ fn a_test_announces_its_failure_before_it_shrinks_and_fits_the_terminal() {
         "{text}"
     );
     let (_, why) = text.split_once("\nWhy: ").expect(&text);
-    let (why, _) = why.split_once("Report: ").expect(&text);
+    let (why, _) = why.split_once("All steps: ").expect(&text);
     assert!(why.contains("The write of "), "{text}");
     assert!(why.lines().all(|line| line.chars().count() <= 60), "{text}");
 }

@@ -101,7 +101,7 @@ fn the_list_has_the_rare_change_and_the_failing_step_even_in_a_long_state() {
 
         let (_, why) = text.split_once("Why: ").unwrap();
         assert!(
-            why.contains("\n    count: (0, 35) at n0; (0, 0) at n1"),
+            why.contains("\n    count: (…, 35) at n0; (…, 0) at n1"),
             "{text}"
         );
         assert!(

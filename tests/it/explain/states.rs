@@ -2,6 +2,7 @@
 
 use glomer_test::Test;
 use glomer_test::workloads::{Echo, UniqueIds};
+use glomer_test_support::in_one_line;
 
 use crate::output::failure;
 
@@ -84,7 +85,7 @@ mod panics {
 fn a_node_that_ended_after_a_panic_shows_its_state_and_its_turns() {
     let text = failure(Test::new(Echo).nodes(1).seeds([1]).run::<panics::State>());
     assert!(text.contains("State of n0: State { asked: 3 }"), "{text}");
-    assert!(text.contains("asked 2 → 3"), "{text}");
+    assert!(in_one_line(&text).contains("asked 2 → 3"), "{text}");
 }
 
 mod waiting {

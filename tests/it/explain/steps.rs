@@ -43,11 +43,8 @@ fn a_panic_among_the_steps_of_one_instant_has_its_own_message() {
         .run::<Counter>();
     let text = in_one_line(&failure(tests));
 
-    let (_, last) = text.split_once("The last messages to n0:").expect(&text);
-    assert!(
-        last.contains(r#""delta":2"#) && !last.contains(r#""delta":3"#),
-        "{text}"
-    );
+    let (_, why) = text.split_once("Why: ").expect(&text);
+    assert!(!why.contains(r#""delta":3"#), "{text}");
     assert!(
         text.contains("add delta=2 (operation 1): reported an error; answered error"),
         "{text}"

@@ -116,7 +116,6 @@ fn a_lost_value_shows_its_message_and_counts_the_heartbeats() {
         " s  partition until ",
         "\nLeft out: ",
         " pulse",
-        "To see all, repeat this run.",
     ];
     assert_has(&text, &parts);
     // A trail has its own limit, and comes last but for the command.
@@ -167,8 +166,10 @@ fn a_dropped_message_has_the_time_that_the_reason_gives() {
         .nemesis(Partition)
         .nemesis_interval(secs(1))
         .always(steady);
-    let text = with_subjects(test.run::<Listening>());
-    let (diagram, why) = text.split_once("\nWhy: ").unwrap();
+    let tests = test.run::<Listening>();
+    let why = tests.smallest().unwrap().outcome.why();
+    let text = with_subjects(tests);
+    let (_, diagram) = text.rsplit_once("     seconds ").unwrap();
     let cited = why
         .lines()
         .rfind(|line| line.contains(", dropped by a partition: "));
@@ -183,7 +184,7 @@ fn the_page_of_a_run_without_operations_does_not_open_zoomed() {
     let run = text
         .split_whitespace()
         .find(|word| word.contains("glomer-reports"));
-    let run = run.expect(&text).trim_end_matches("index.html");
+    let run = run.expect(&text).trim_end_matches("steps.txt");
     let output = Sandbox::new(GLOMER).output_with("explain", run);
     let errors = stderr(&output);
     let (_, page) = errors.split_once("Full report: ").expect(&errors);
@@ -239,10 +240,10 @@ fn of_two_clients_that_ask_at_once_the_cited_one_is_marked() {
 }
 
 #[test]
-fn operations_are_counted_even_if_none_is_listed() {
+fn a_long_run_lists_the_step_that_breaks_an_invariant() {
     let few = |_: &mut (), turn: &Turn<'_, Offering>| assert!(turn.state.elements.len() < 12);
     let test = sets().rate(50.0).always(few).shrink(ms(10));
-    let parts = ["\nOperations: 21\n"];
+    let parts = ["→ 21 operations", " an invariant\n  Left out: "];
     assert_has(&failure(test.run::<Offering>()), &parts);
 }
 
@@ -279,8 +280,9 @@ fn a_failure_of_eventually_shows_its_run_and_where_the_states_differ() {
 fn an_invariant_shows_the_chain_from_the_request_to_its_turn() {
     let none = |_: &mut (), turn: &Turn<'_, Offering>| assert_eq!(turn.state.offers, 0);
     let text = with_subjects(sets().always(none).run::<Offering>());
+    let (_, diagram) = text.rsplit_once("     seconds ").unwrap();
     let chain = [": add element=", " offer element=", " breaks an invariant"];
-    let places = chain.map(|part| text.find(part).expect(&text));
+    let places = chain.map(|part| diagram.find(part).expect(&text));
     assert!(places.is_sorted(), "{text}");
 }
 

@@ -191,16 +191,16 @@ fn the_turns_and_the_diagram_of_a_long_run_follow_the_named_order() {
             .any(|line| line.contains('●') && line.contains(part))
     };
     assert!(
-        drawn(&text, "release id=7") && drawn(&text, r#"reserve order={"id":7}"#),
+        text.contains("release id=7 #") && text.contains(r#"reserve order={"id":7} #"#),
         "{text}"
     );
-    assert!(!drawn(&text, "id=8"), "{text}");
 
     // The command lacks the workload, and so reads all this from the folder.
     let (_, rest) = text.split_once("Report: ").unwrap();
     let folder = rest.split_once("/index.html").unwrap().0;
     let (_, explained) = Sandbox::new(GLOMER).glomer(&format!("explain {folder}"));
     assert!(drawn(&explained, "release id=7"), "{explained}");
+    assert!(!drawn(&explained, "id=8"), "{explained}");
     assert!(explained.contains("cancel id=7 (timer)"), "{explained}");
 }
 

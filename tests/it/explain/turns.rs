@@ -85,7 +85,7 @@ fn turns_replace_the_diagram_of_a_counter_and_are_stored() {
             .run::<overwriting::State>(),
     );
     let turns =
-        &text[text.find("What the nodes did").expect(&text)..text.find("\nThe run has").unwrap()];
+        &text[text.find("What the nodes did").expect(&text)..text.find("\n\nWhy: ").unwrap()];
     assert!(turns.contains(&location(r#"#[handler("add")]"#)), "{text}");
     assert!(!text.contains('●'), "{text}");
     insta::assert_snapshot!(turns);

@@ -47,7 +47,8 @@ fn assert_quotes(text: &str, start: &str, end: &str) {
     let line: String = in_one_line(text);
     let (_, why) = line.rsplit_once("Why: ").expect(text);
     let is_drawn = |row: &str| row.contains(" ! ") && row.contains(start);
-    assert!(text.lines().any(is_drawn), "{text}");
+    let is_listed = line.contains("failed with an error");
+    assert!(is_listed || text.lines().any(is_drawn), "{text}");
     let quote: String = format!(" had {start} tests/nodes/quiet.rs:");
     assert!(why.contains(&quote) && why.contains(end), "{text}");
 }

@@ -23,7 +23,7 @@ phrases! {
     CHALLENGE_DONE = "Challenge {} is done." from ["Challenge {} is {}.", "{ \"done\" }"];
     IS_STUCK = " is stuck" from ["[\"is\", \"are\"]", "{} stuck{}"];
     ARE_STUCK = " are stuck" from ["[\"is\", \"are\"]", "{} stuck{}"];
-    KEEPS_REFUSING = " answering `{}`" from ["{} answering `{}`{} with error {}"];
+    KEEPS_REFUSING = " answering `{}`" from ["{} answering `{}`{} with {}"];
     NOT_SERVED = "The first such failure at {} was the {} of {} s (operation {})"
         from ["The first such failure at {} was the {}.", "`{}` of {} (operation {})"];
     CANNOT_DO_WITHOUT = "the cluster cannot do without ";

@@ -21,7 +21,9 @@ const FEW_LINES: usize = 12;
 const MAX_CHANGES: usize = 3;
 const MAX_ANSWERS: usize = 6;
 /// A feature with a higher count is routine. One example of it is enough.
-const RARE: usize = 4;
+const RARE: usize = 10;
+/// A change that a function made more often may be one that it nearly always makes.
+const FEW_CHANGES: usize = 4;
 
 /// What ran. A restart or a timeout counts as a function of its own.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
@@ -40,6 +42,7 @@ enum Feature<'a> {
     Outcome {
         sent: BTreeSet<&'a str>,
         has_changed: bool,
+        has_failed: bool,
     },
 }
 
@@ -73,6 +76,7 @@ impl<'a> Candidate<'a> {
         features.push(Feature::Outcome {
             sent: turn.sent.iter().map(|sent| &*sent.kind).collect(),
             has_changed: !turn.changes.is_empty(),
+            has_failed: turn.has_failed,
         });
         Candidate {
             read,
@@ -119,8 +123,9 @@ impl<'a> Counts<'a> {
     fn row(&self, step: &'a Candidate<'a>) -> Turn {
         let turn = &step.read.turn;
         let count = |index: &usize| self.features[&(step.actor, &step.features[*index])];
-        let is_usual =
-            |index: &usize| count(index) > RARE && count(index) * 10 >= self.steps[&step.actor] * 9;
+        let is_usual = |index: &usize| {
+            count(index) > FEW_CHANGES && count(index) * 10 >= self.steps[&step.actor] * 9
+        };
 
         let mut changes: Vec<usize> = (0..turn.changes.len()).collect();
         changes.sort_by_key(count);
@@ -132,12 +137,21 @@ impl<'a> Counts<'a> {
     }
 }
 
+fn only_answers(turn: &Turn) -> bool {
+    turn.changes.is_empty() && !turn.sent.is_empty() && !sends_to_peer(turn)
+}
+
+/// A service counts as a peer.
+fn sends_to_peer(turn: &Turn) -> bool {
+    turn.sent.iter().any(|sent| sent.operation.is_none())
+}
+
 /// Chooses among the steps up to a failure. Leaves out those that a trail shows.
-pub(crate) fn choose(all: &[ReadTurn], focus: &Focus, trails: &[Trail]) -> Turns {
+pub(crate) fn choose(all: &[ReadTurn], has_states: bool, focus: &Focus, trails: &[Trail]) -> Turns {
     let all: Vec<Candidate<'_>> = all.iter().map(Candidate::new).collect();
     let counts = Counts::new(&all);
     let turns = || all.iter().map(|step| &step.read.turn);
-    let has_states = all.iter().any(|step| step.read.has_state);
+    let is_silent = !turns().any(sends_to_peer);
     let trail_rows: Vec<_> = trails
         .iter()
         .filter(|trail| trail.sight != Sight::Messages || !has_states)
@@ -186,13 +200,11 @@ pub(crate) fn choose(all: &[ReadTurn], focus: &Focus, trails: &[Trail]) -> Turns
         let (score, feature) = counts.rarest(step);
         let is_new = examples.insert((step.actor, feature));
         let turn = &step.read.turn;
-        // Each node starts in the same way, and many a start has nothing to do.
-        let is_routine = if turn.time < 0 {
-            !is_new || turn.changes.is_empty() && turn.sent.is_empty()
-        } else {
-            !is_new && score > RARE
-        };
-        if is_routine && !needed.contains(&index) || is_in_trail(turn) {
+        let is_repetition = !is_new && (score > RARE || turn.time < 0 || only_answers(turn));
+        // A start without an effect may explain only why the nodes never talk.
+        let is_idle_start = turn.time < 0 && turn.changes.is_empty() && turn.sent.is_empty();
+        let is_dull = is_repetition || is_idle_start && !is_silent;
+        if is_dull && !needed.contains(&index) || is_in_trail(turn) {
             continue;
         }
 
@@ -208,7 +220,7 @@ pub(crate) fn choose(all: &[ReadTurn], focus: &Focus, trails: &[Trail]) -> Turns
     rows.sort_by_key(|(index, _)| *index);
     Turns {
         left_out: all.len() - rows.len(),
-        is_whole: has_states && !rows.is_empty(),
+        is_whole: has_states,
         rows: rows.into_iter().map(|(_, row)| row).collect(),
         lacks_states: !has_states,
         ..Turns::default()

@@ -62,6 +62,9 @@ pub struct Turn {
     /// Whether it panicked, or reported another error that fails a test.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub has_panicked: bool,
+    /// Whether it returned an error, or the node refused its message.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_failed: bool,
     /// Whether an invariant did not hold after it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub breaks_invariant: bool,
@@ -107,9 +110,13 @@ pub struct Quote {
 }
 
 impl Turns {
+    pub(crate) fn is_default(&self) -> bool {
+        *self == Turns::default()
+    }
+
     /// Returns whether there is nothing to show.
     pub fn is_empty(&self) -> bool {
-        self.rows.is_empty() && self.idle.is_empty() && !self.is_whole
+        self.rows.is_empty() && self.idle.is_empty()
     }
 }
 

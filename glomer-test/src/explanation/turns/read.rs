@@ -23,8 +23,6 @@ pub(crate) struct ReadTurn {
     pub(super) kinds: Vec<(String, ChangeKind)>,
     /// Whether it handled, sent or changed something about a topic of the reason.
     pub(super) is_on_topic: bool,
-    /// Whether the node showed a new state.
-    pub(super) has_state: bool,
 }
 
 /// Returns all turns of a replay, oldest first. `index` is that of the run, which has the same messages.
@@ -115,6 +113,7 @@ impl<'a> Reader<'a> {
                 .map(|message| quote(message, &message.sent.dest))
                 .collect(),
             has_panicked: step.end >= StepEnd::Panicked,
+            has_failed: step.end == StepEnd::Failed,
             breaks_invariant: step.breaks_invariant,
             log: step.log,
         };
@@ -133,7 +132,6 @@ impl<'a> Reader<'a> {
             turn,
             kinds,
             is_on_topic,
-            has_state: state.is_some(),
         }
     }
 

@@ -160,6 +160,9 @@ impl Turn {
             }
         });
         let mut parts = Vec::from_iter(self.has_panicked.then(|| "reported an error".to_owned()));
+        // An error reply speaks for itself.
+        let is_silent = self.sent.iter().all(|sent| sent.kind != "error");
+        parts.extend((self.has_failed && is_silent).then(|| "failed with an error".to_owned()));
         parts.extend(changes);
         parts.extend((self.more_changes > 0).then(|| counted(self.more_changes, "more change")));
 

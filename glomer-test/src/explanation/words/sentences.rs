@@ -16,6 +16,7 @@ use glomer_engine::internal::engine::shortcuts::Shortcuts;
 use glomer_engine::internal::engine::stderr::Panic;
 use glomer_engine::internal::engine::{CALM_LATENCY, readable};
 use glomer_runtime::Error;
+use glomer_runtime::driver::is_service;
 use glomer_runtime::internal::SourceFunction;
 use glomer_runtime::sim::{Crash, Dropped};
 
@@ -449,10 +450,13 @@ fn with_suspect(mut reason: Reason, suspect: &Suspect<'_>, experiments: &Experim
         ),
     };
 
-    // A smallest run needs many of its races, so one without a fault is often incidental.
+    // A smallest run needs many of its races, so one without a fault is often incidental. The steps show their
+    // order, but a service has no steps.
     let prominence = match suspect {
         Suspect::Restart(_) => beside_steps(experiments),
-        Suspect::Overtaken { old, .. } if !old.is_late => beside_steps(experiments),
+        Suspect::Overtaken { old, .. } if !old.is_late && !is_service(&old.sent.dest) => {
+            beside_steps(experiments)
+        }
         _ => Prominence::Main,
     };
     reason

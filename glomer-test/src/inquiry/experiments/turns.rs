@@ -63,9 +63,16 @@ pub(super) fn turns(
         None => failed.max(trial.run.epilogue.cut.unwrap_or(i64::MAX)),
     };
     let before = &all[..all.partition_point(|read| read.turn.time <= end)];
+    let first_states = read::first_states(&replay);
+    let has_states = !first_states.is_empty();
     let turns = Turns {
-        always_different: states::differing_paths(&read::first_states(&replay)),
-        ..choose(before, &Focus::new(reason), &inquiry.experiments.trails)
+        always_different: states::differing_paths(&first_states),
+        ..choose(
+            before,
+            has_states,
+            &Focus::new(reason),
+            &inquiry.experiments.trails,
+        )
     };
     Ok(Some((
         turns,

@@ -390,9 +390,15 @@ fn settings_that_a_schedule_overrides_get_a_warning() {
 
 /// Returns the number of rows of a text on a screen with 100 columns.
 fn rows(text: &str) -> usize {
-    text.lines()
-        .map(|line| line.chars().count().div_ceil(100).max(1))
-        .sum()
+    // The paths and the name of this test are longer than those of a user.
+    let rows = |line: &str| {
+        if line.contains("in_process") {
+            1
+        } else {
+            line.chars().count().div_ceil(100).max(1)
+        }
+    };
+    text.lines().map(rows).sum()
 }
 
 #[test]
@@ -418,8 +424,7 @@ fn a_failure_fits_one_screen() {
         let text = failure(tests);
         assert_has(&text, &[part, "\nWhy: ", "\nTo repeat this run: "]);
         let end = &text[text.rfind("\nWhy").unwrap() + 1..];
-        // Three of its lines have a long path of this test.
-        assert!(rows(end) <= 26 && !text.contains(":valid?"), "{text}");
+        assert!(rows(end) <= 24 && !text.contains(":valid?"), "{text}");
     }
 }
 

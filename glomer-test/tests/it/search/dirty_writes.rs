@@ -96,8 +96,9 @@ fn two_transactions_that_each_win_one_key_are_invalid() {
         let why = tests.refused().map(|run| run.why());
         assert_eq!(why.is_some(), design == Design::StampedKeys, "{tests}");
         assert!(
-            why.as_ref()
-                .is_none_or(|why| why.contains("G0") && why.matches("the final value ").count() == 2),
+            why.as_ref().is_none_or(
+                |why| why.contains("G0") && why.matches("the final value ").count() == 2
+            ),
             "{why:?}"
         );
     }

@@ -258,6 +258,7 @@ fn the_node_that_refuses_is_stuck_and_only_its_role_is_compared() {
 fn shrinking_removes_the_nodes_without_clients_and_renames_the_others() {
     let program = |_| {
         Program::with(|_| Counter {
+            is_fragile: false,
             name_that_makes_the_state_long_enough_to_compare: String::new(),
             is_broken: false,
         })

@@ -71,7 +71,7 @@ fn echo_test() -> Test {
 }
 
 /// Runs code that fails, and returns the folder that it writes for the current test.
-fn report_of(fail: impl FnOnce() + UnwindSafe) -> Report {
+pub(super) fn report_of(fail: impl FnOnce() + UnwindSafe) -> Report {
     catch_unwind(fail).unwrap_err();
     let reports = glomer_test_support::built().join("glomer-reports");
     let test = thread::current().name().unwrap().replace("::", ".");
@@ -82,7 +82,7 @@ fn report_of(fail: impl FnOnce() + UnwindSafe) -> Report {
 }
 
 /// Returns the page that `glomer explain` builds from the data of a run.
-fn explained(Report(run): &Report) -> Report {
+pub(super) fn explained(Report(run): &Report) -> Report {
     let output = Sandbox::new(GLOMER).output_with("explain", run.path());
     assert_eq!(output.status.code(), Some(1), "{output:?}");
     let page = TempDir::new_in(run.path().parent().unwrap()).unwrap();

@@ -19,6 +19,7 @@ mod screen;
 mod selection;
 mod serve;
 mod state;
+mod steps;
 mod stored;
 mod subjects;
 mod what_if;

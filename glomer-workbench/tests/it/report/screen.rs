@@ -19,7 +19,7 @@ use crate::GLOMER;
 
 /// Defines `isSeen(element)`, `texts(selector)`, and `unseen(...selectors)`. The last one returns the
 /// selectors whose first element is missing, outside the window, or scrolled out of its pane.
-const SEEN: &str = "const isSeen = (element) => {
+pub(super) const SEEN: &str = "const isSeen = (element) => {
         const box = element?.getBoundingClientRect();
         if (!box?.width || !box.height) return false;
         for (let pane = element.parentElement; pane; pane = pane.parentElement) {

@@ -160,7 +160,7 @@ fn a_node_that_never_writes_gets_no_hint() {
         ..Ids::default()
     }));
     assert!(!text.contains(HINT) && !text.contains("lost its"));
-    assert_in_order(&text, &["Why: ", "n0 was killed."]);
+    assert_in_order(&text, &["on restart: last 1 → 0", "Why: "]);
 }
 
 #[test]

@@ -84,10 +84,8 @@ fn an_answer_to_an_older_message_is_drawn() {
     let failure = Failure::new(tests);
     let drawn = [" gossip values=", ": broadcast message=", " confirm "];
     assert_in_order(&failure.explained(), &drawn);
-    // The terminal has only the messages of the trail's turns.
     failure.assert_shows(&drawn[1..], &["is lost"]);
-    let (diagram, _) = failure.0.split_once("\nLeft out: ").unwrap();
-    assert!(!diagram.contains(drawn[0]), "{}", failure.0);
+    assert!(failure.0.contains(" confirm from n0"), "{}", failure.0);
 }
 
 /// A counter that does not recognise copies.

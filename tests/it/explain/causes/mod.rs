@@ -36,7 +36,7 @@ impl Failure {
     #[track_caller]
     fn within(lines: usize, tests: Tests) -> Failure {
         let text = panic_of(|| tests.assert_valid());
-        assert!(text.lines().count() <= lines, "the output is too long");
+        assert!(text.lines().count() <= lines, "too long:\n{text}");
         Failure(text)
     }
 

@@ -79,8 +79,8 @@ fn has_remedy(effect: Effect) -> bool {
         {"thread": reader, "at": 1.5, "f": "read", "value": "[0 nil]"},
     ]);
     let test = Test::new(workloads::LinKv::default()).latency(Latency::constant(ms(10)));
-    let loss = json!([{"fault": "loss", "value": "nil", "begin": 0.9, "end": 1.4, "effects": [{"loss": 1.0}]}]);
-    let test = replay(test.probes(false), "lin-kv", operations, loss).shrink(secs(5));
+    let deaf = json!([{"fault": "partition", "value": "nil", "begin": 0.9, "end": 1.4, "effects": [{"partition": {"n1": ["n0"]}}]}]);
+    let test = replay(test.probes(false), "lin-kv", operations, deaf).shrink(secs(5));
     let tests = test.run_programs(|_| {
         Program::with(move |_| Register {
             effect,

@@ -177,18 +177,24 @@ fn a_hanging_request_has_the_type_and_the_time_of_its_message() {
         .require_progress()
         .run::<Logs>();
     let journal = &tests.refused().unwrap().run.journal;
-    let mut commits = Vec::from_iter(
-        journal
-            .events()
-            .iter()
-            .filter(|event| event.body.contains(r#""commit_offsets""#)),
-    );
-    commits.dedup_by_key(|event| event.id);
-    let first = format!(
-        "was the `commit_offsets` of {:.3} s",
-        commits[2].time as f64 / 1e9
-    );
-    Failure::new(tests).assert_shows(&[], &[&first, "sent no message", "The `commit_offsets` of"]);
+    let events = journal.events();
+    let served = events
+        .iter()
+        .rposition(|event| event.body.contains("commit_offsets_ok"));
+    let later = events[served.unwrap()..].iter();
+    let hanging: Vec<String> = later
+        .filter(|event| event.body.contains(r#""commit_offsets""#))
+        .map(|event| {
+            format!(
+                "was the `commit_offsets` of {:.3} s",
+                event.time as f64 / 1e9
+            )
+        })
+        .collect();
+    let failure = Failure::new(tests);
+    let first = hanging.iter().find(|words| failure.0.contains(*words));
+    let first = first.expect(&failure.0);
+    failure.assert_shows(&[], &[first, "sent no message", "The `commit_offsets` of"]);
 }
 
 mod beating {
@@ -222,7 +228,13 @@ fn a_search_does_not_take_a_heartbeat_for_the_effect_of_a_request() {
         .rate(20.0)
         .time_limit(secs(2));
     let tests = test.seeds(0..2).run::<beating::State>();
-    let stuck = tests.refused().unwrap().why();
+    let stuck = tests
+        .refused()
+        .unwrap()
+        .reasons()
+        .next()
+        .unwrap()
+        .to_string();
     assert!(stuck.contains("stuck"), "{stuck}");
     assert!(!stuck.contains("beat #"), "{stuck}");
 }

@@ -34,7 +34,8 @@ fn explains_missing_additions_of_other_nodes() {
 Why: the sum of n0 is 3 too high.
   n0 returned -12 at 15.000 s (operation 44).
   17 additions were acknowledged. Their sum is -15.
-  2 other reads are wrong, too."
+  2 other reads are wrong, too.
+  The nodes sent each other no message in the whole run, and used no service."
     );
 }
 

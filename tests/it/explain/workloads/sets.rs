@@ -110,7 +110,8 @@ Why: value 5 is lost.
   n0 acknowledged it at 0.000 s (operation 0).
   A client read it from n0 at 15.000 s (operation 52).
   n0 sent it to no other node.
-  The final read from n1 at 15.000 s (operation 53) lacks it. The same holds for 14 other values."
+  The final read from n1 at 15.000 s (operation 53) lacks it. The same holds for 14 other values.
+  The nodes sent each other no message in the whole run, and used no service."
     );
 }
 
