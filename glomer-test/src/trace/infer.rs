@@ -89,6 +89,12 @@ impl Inferred {
         steps.filter(move |step| step.node == node)
     }
 
+    /// Returns each step that is the only one of its node at its instant.
+    pub(crate) fn single_steps(&self) -> impl Iterator<Item = &Step> {
+        let steps = self.0.iter();
+        steps.filter(|step| self.only_step(&step.node, step.time).is_some())
+    }
+
     /// Returns the step of a node at an instant, if it took only one.
     pub(crate) fn only_step(&self, node: &str, time: i64) -> Option<&Step> {
         let mut steps = self.at(node, time);

@@ -234,3 +234,45 @@ fn nodes_that_never_talk_are_called_so() {
         "{text}"
     );
 }
+
+/// A counter that shows its state only after an addition, and keeps it in memory.
+const LAZY: &str = r#"#!/usr/bin/env -S python3 -S -E
+import json, sys
+state = {"last": None, "total": 0}
+for line in sys.stdin:
+    message = json.loads(line)
+    body = message["body"]
+    reply = {"type": body["type"] + "_ok", "in_reply_to": body["msg_id"]}
+    if body["type"] == "add":
+        state = {"last": {"delta": body["delta"]}, "total": state["total"] + body["delta"]}
+        print(json.dumps({"state": state}), file=sys.stderr, flush=True)
+    elif body["type"] == "read":
+        reply["value"] = state["total"]
+    print(json.dumps({"src": message["dest"], "dest": message["src"], "body": reply}), flush=True)
+"#;
+
+#[test]
+fn a_program_that_shows_few_states_has_its_restart_and_its_answers() {
+    let sandbox = Sandbox::new(GLOMER);
+    sandbox.executable("node.py", LAZY);
+    let kill = json!([{"fault": "kill", "value": ":one", "begin": 1.3, "end": 1.6, "effects": [{"kill": "n0"}]}]);
+    let additions = schedule("g-counter", &[(0, "add", "5"), (0, "add", "2")], kill);
+    fs::write(sandbox.path("lost.json"), additions.to_json().unwrap()).unwrap();
+    let (_, text) = sandbox.glomer(
+        "test -w g-counter --bin ./node.py --clock virtual --schedule lost.json --no-shrink",
+    );
+    let line = in_one_line(&text);
+    for part in [
+        "n0 restart: no visible effect",
+        "add delta=2 (operation ",
+        "total = 2;",
+        "answered read_ok",
+    ] {
+        assert!(line.contains(part), "{part} in {text}");
+    }
+
+    // The field is within a value that each of the two steps sets as a whole.
+    let (_, steps) = sandbox.glomer("explain --steps --field last.delta");
+    assert_eq!(steps.matches(" add delta=").count(), 2, "{steps}");
+    sandbox.expect("explain --steps --field last.delt4", 255, "last, total");
+}

@@ -59,6 +59,12 @@ impl Finder {
             if self.compare_parts(path, field, [&before, &after], depth - 1) {
                 return;
             }
+            // A hash table may reorder its items.
+            if after.end == "}"
+                && BTreeSet::from_iter(&before.items) == BTreeSet::from_iter(&after.items)
+            {
+                return;
+            }
             if after.end != ")" {
                 kind = kind_of_collection(&before.items, &after.items);
                 if old.len().max(new.len()) > CONTEXT {
@@ -173,17 +179,17 @@ fn own_items(group: &Group<'_>, other: &Group<'_>) -> String {
     let mut own = Vec::new();
     for item in &group.items {
         match common.get_mut(item) {
-            Some(count) if *count > 0 => *count -= 1,
+            Some(count) if *count > 0 => {
+                *count -= 1;
+                own.extend((own.last() != Some(&"…")).then_some("…"));
+            }
             _ => own.push(*item),
         }
     }
 
     // Only the order has changed.
-    if own.is_empty() && group.items.len() == other.items.len() {
+    if own == ["…"] && group.items.len() == other.items.len() {
         own.clone_from(&group.items);
-    }
-    if own.len() < group.items.len() {
-        own.insert(0, "…");
     }
     format!("{}{}{}", group.start, own.join(", "), group.end)
 }
@@ -224,6 +230,14 @@ mod tests {
     }
 
     #[test]
+    fn the_changed_items_of_a_long_list_keep_their_places() {
+        let state =
+            |items: std::ops::Range<u32>| format!("S {{ queue: {:?} }}", Vec::from_iter(items));
+        let change = changes(&state(100..140), &state(101..141)).remove(0);
+        assert_eq!(change.values, ["[100, …]", "[…, 140]"]);
+    }
+
+    #[test]
     fn a_change_has_its_field_and_its_kind() {
         let before = r#"S { ballot: (3, 9), lease: 900ms, orders: {"a": O { phase: New }, "b": O { phase: New }}, log: [1, 2], set: {1}, x: Some(2) }"#;
         let after = r#"S { ballot: (4, 1), lease: 1.2s, orders: {"a": O { phase: Paid(1) }}, log: [1], set: {1, 5}, x: None }"#;
@@ -249,6 +263,10 @@ mod tests {
                 r#"peers.n1.up peers.up Became("false")"#,
                 "log[1][0] log Down"
             ]
+        );
+        assert_eq!(
+            found("S { set: {0, 2, 1} }", "S { set: {1, 2, 0} }"),
+            [""; 0]
         );
         assert_eq!(found("", "S { a: 1, b: [] }"), ["a a Added", "b b Added"]);
     }

@@ -137,8 +137,10 @@ impl<'a> Counts<'a> {
     }
 }
 
-fn only_answers(turn: &Turn) -> bool {
-    turn.changes.is_empty() && !turn.sent.is_empty() && !sends_to_peer(turn)
+/// Returns whether a step left the nodes as they were. An ignored message does not count, since it is often the bug.
+fn is_passive(turn: &Turn) -> bool {
+    let ignores_message = turn.cause().is_some() && turn.sent.is_empty();
+    turn.changes.is_empty() && !sends_to_peer(turn) && !ignores_message
 }
 
 /// A service counts as a peer.
@@ -200,7 +202,7 @@ pub(crate) fn choose(all: &[ReadTurn], has_states: bool, focus: &Focus, trails: 
         let (score, feature) = counts.rarest(step);
         let is_new = examples.insert((step.actor, feature));
         let turn = &step.read.turn;
-        let is_repetition = !is_new && (score > RARE || turn.time < 0 || only_answers(turn));
+        let is_repetition = !is_new && (score > RARE || turn.time < 0 || is_passive(turn));
         // A start without an effect may explain only why the nodes never talk.
         let is_idle_start = turn.time < 0 && turn.changes.is_empty() && turn.sent.is_empty();
         let is_dull = is_repetition || is_idle_start && !is_silent;

@@ -32,6 +32,9 @@ pub struct Turns {
     pub lacks_states: bool,
     /// Whether the rows have the changes with their messages, and so replace the diagram.
     pub is_whole: bool,
+    /// The time in ns from which the states were too large for further steps, if the run continued then.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub recorded_until: Option<i64>,
     /// The paths at which the states of the nodes differed from the start.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub always_different: Vec<String>,
@@ -153,6 +156,14 @@ impl Turn {
             quote.content.clone_from(&quote.kind);
         }
 
+        // A step without another effect may say why. The reasons quote the errors that matter.
+        let is_idle =
+            changes.is_empty() && sent.is_empty() && !self.has_failed && !self.has_panicked;
+        let first_line = match self.log.first() {
+            Some(line) if is_idle => Some(shortened(line, MAX_ANSWER)),
+            _ => None,
+        };
+
         Turn {
             time: self.time,
             node: self.node.clone(),
@@ -172,7 +183,7 @@ impl Turn {
                 .collect(),
             more_changes: self.changes.len() - changes.len(),
             sent,
-            log: Vec::new(),
+            log: first_line.into_iter().collect(),
             ..*self
         }
     }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 
 use glomer_checkers_core::internal::Topic;
 use glomer_engine::internal::drivers::run::Run;
-use glomer_engine::internal::engine::sightings::{Seen, Sighting};
+use glomer_engine::internal::engine::sightings::{AfterStep, Seen, Sighting};
 use glomer_engine::internal::engine::steps::Step;
 use glomer_runtime::internal::{StepEnd, StepInput};
 
@@ -33,8 +33,12 @@ pub(crate) fn turns(replay: &Run, index: &Index<'_>) -> Vec<ReadTurn> {
         states: HashMap::new(),
         restarting: HashSet::new(),
     };
+    let unseen = steps_without_states(replay, reader.trace);
+    let mut sightings: Vec<&Sighting> = replay.sightings.all.iter().chain(&unseen).collect();
+    sightings.sort_by_key(|sighting| sighting.time);
+
     let mut turns = Vec::new();
-    for Sighting { time, node, seen } in &replay.sightings.all {
+    for Sighting { time, node, seen } in sightings {
         let node = replay.schedule.nodes[*node].as_str();
         match seen {
             Seen::Restart if *time >= 0 => reader.restarting.extend([node]),
@@ -48,12 +52,50 @@ pub(crate) fn turns(replay: &Run, index: &Index<'_>) -> Vec<ReadTurn> {
                         .cloned()
                         .unwrap_or_default(),
                 };
-                turns.push(reader.turn(*time, node, step, after.state.as_deref()));
+                turns.push(reader.turn(*time, node, step, after));
             }
             _ => {}
         }
     }
     turns
+}
+
+/// Returns the other steps of a program that reports none, and shows its state only after some.
+fn steps_without_states(replay: &Run, trace: &Trace) -> Vec<Sighting> {
+    if !replay.journal.steps.is_empty() {
+        return Vec::new();
+    }
+    let sightings = replay.sightings.all.iter();
+    let seen: HashSet<(usize, i64)> = sightings
+        .filter(|sighting| matches!(sighting.seen, Seen::Step(_)))
+        .map(|sighting| (sighting.node, sighting.time))
+        .collect();
+    if seen.is_empty() {
+        return Vec::new();
+    }
+
+    let nodes: HashMap<&str, usize> = replay
+        .schedule
+        .nodes
+        .iter()
+        .map(String::as_str)
+        .zip(0..)
+        .collect();
+    let times = 0..replay.sightings.exact_until.unwrap_or(i64::MAX);
+    let mut unseen = Vec::new();
+    for Step { time, node, .. } in trace.inferred.single_steps() {
+        if let Some(&node) = nodes.get(node.as_str())
+            && times.contains(time)
+            && !seen.contains(&(node, *time))
+        {
+            unseen.push(Sighting {
+                time: *time,
+                node,
+                seen: Seen::Step(AfterStep::default()),
+            });
+        }
+    }
+    unseen
 }
 
 /// Returns the first state of each node of a replay.
@@ -81,9 +123,16 @@ struct Reader<'a> {
 }
 
 impl<'a> Reader<'a> {
-    fn turn(&mut self, time: i64, node: &'a str, step: Step, state: Option<&'a str>) -> ReadTurn {
-        let has_restarted = state.is_some() && self.restarting.remove(node);
-        let input = if has_restarted {
+    fn turn(&mut self, time: i64, node: &'a str, step: Step, after: &'a AfterStep) -> ReadTurn {
+        let state = after.state.as_deref();
+        // A program that reports no steps restarts with its first one, even if it shows its state later.
+        let is_restart =
+            self.restarting.contains(node) && (state.is_some() || after.number.is_none());
+        let input = if is_restart {
+            self.restarting.remove(node);
+            if state.is_none() {
+                self.states.remove(node);
+            }
             Input::Restart
         } else {
             self.input(&step)

@@ -29,6 +29,12 @@ impl Turns {
         if self.left_out > 0 && !self.rows.is_empty() {
             limits.push(format!("Left out: {}.", counted(self.left_out, "step")));
         }
+        if let Some(time) = self.recorded_until {
+            limits.push(format!(
+                "The states are large, so steps.txt ends at {}.",
+                seconds(time)
+            ));
+        }
         if !self.idle.is_empty() {
             let idle = self
                 .idle
@@ -90,7 +96,7 @@ impl Turn {
             .function
             .as_ref()
             .map(|function| format!(", {}", function.location));
-        let mut line = format!(
+        let line = format!(
             "{}  {}  {}{}: {}",
             self.moment(),
             self.node,
@@ -98,7 +104,6 @@ impl Turn {
             location.unwrap_or_default(),
             self.effect(usize::MAX)
         );
-        line.extend(self.log.iter().map(|logged| format!("; logged {logged:?}")));
         line.replace(char::is_control, " ")
     }
 
@@ -181,6 +186,7 @@ impl Turn {
             self.breaks_invariant
                 .then(|| "broke an invariant".to_owned()),
         );
+        parts.extend(self.log.iter().map(|line| format!("logged {line:?}")));
         if parts.is_empty() {
             return "no visible effect".to_owned();
         }

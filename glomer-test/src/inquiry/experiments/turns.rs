@@ -66,6 +66,7 @@ pub(super) fn turns(
     let first_states = read::first_states(&replay);
     let has_states = !first_states.is_empty();
     let turns = Turns {
+        recorded_until: replay.sightings.exact_until,
         always_different: states::differing_paths(&first_states),
         ..choose(
             before,

@@ -61,7 +61,7 @@ pub struct Args {
     #[arg(long, value_name = "NAME", requires = "steps")]
     pub node: Option<String>,
 
-    /// Print only the steps that changed this field or a part of it, such as machine.seq or orders
+    /// Print only the steps that changed this field, a part of it or a value around it, such as machine.seq or orders
     #[arg(long, value_name = "PATH", requires = "steps")]
     pub field: Option<String>,
 

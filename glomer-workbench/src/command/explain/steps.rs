@@ -29,21 +29,21 @@ pub(super) fn print(args: &Args) -> io::Result<()> {
         "--node",
         args.node.as_deref(),
         |step| vec![&*step.node],
-        str::eq,
+        |step, node| step.node == node,
     )?;
     narrow(
         &mut shown,
         "--handler",
         args.handler.as_deref(),
         handler,
-        str::eq,
+        |step, name| handler(step) == [name],
     )?;
     narrow(
         &mut shown,
         "--field",
         args.field.as_deref(),
         paths,
-        is_within,
+        changes_field,
     )?;
 
     for step in shown {
@@ -57,13 +57,13 @@ pub(super) fn print(args: &Args) -> io::Result<()> {
     Ok(())
 }
 
-/// Keeps the steps of which one name matches the value of an option. If there are none, the error lists the names.
+/// Keeps the steps that match the value of an option. If there are none, the error lists their `names`.
 fn narrow(
     steps: &mut Vec<&Turn>,
     option: &str,
     wanted: Option<&str>,
     names: fn(&Turn) -> Vec<&str>,
-    matches: fn(&str, &str) -> bool,
+    matches: fn(&Turn, &str) -> bool,
 ) -> io::Result<()> {
     let Some(wanted) = wanted else {
         return Ok(());
@@ -73,8 +73,9 @@ fn narrow(
         .copied()
         .flat_map(names)
         .map(without_keys)
+        .filter(|name| !name.is_empty())
         .collect();
-    steps.retain(|step| names(step).iter().any(|name| matches(name, wanted)));
+    steps.retain(|step| matches(step, wanted));
     if !steps.is_empty() {
         return Ok(());
     }
@@ -104,13 +105,24 @@ fn paths(step: &Turn) -> Vec<&str> {
     step.changes.iter().map(|(path, _)| &**path).collect()
 }
 
-/// Returns whether a path, with or without its keys in brackets, is `field` or leads into it.
-fn is_within(path: &str, field: &str) -> bool {
-    let begins_with_field = |path: &str| {
-        path.strip_prefix(field)
-            .is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
-    };
-    begins_with_field(path) || begins_with_field(&without_keys(path))
+/// Returns whether a step changed a field, a part of it, or a value around it that has the field's name.
+fn changes_field(step: &Turn, field: &str) -> bool {
+    step.changes.iter().any(|(path, values)| {
+        let is_in_value = |rest: &str| {
+            let mut names = rest.split(['.', '[', ']']);
+            names.all(|name| values.iter().any(|value| value.contains(name)))
+        };
+        [path, &without_keys(path)].into_iter().any(|path| {
+            rest_of_path(path, field).is_some()
+                || rest_of_path(field, path).is_some_and(is_in_value)
+        })
+    })
+}
+
+/// Returns what follows `outer` in a path, if the path is that one or leads into it.
+fn rest_of_path<'a>(path: &'a str, outer: &str) -> Option<&'a str> {
+    let rest = path.strip_prefix(outer)?;
+    (outer.is_empty() || rest.is_empty() || rest.starts_with(['.', '['])).then_some(rest)
 }
 
 fn without_keys(path: &str) -> String {
@@ -135,8 +147,8 @@ fn no_steps(dir: &Path) -> io::Error {
             command(&smallest, &["--steps"])
         )
     } else {
-        "Only a failed, deterministic run in virtual time gets them, if it has at most 50,000 network events, and its nodes \
-         use Glomer or show their states. For a run of an earlier version, replay its schedule.json"
+        "Only a failed, deterministic run in virtual time gets them, if its nodes use Glomer or show their states, \
+         and if it has at most 50,000 network events and, until the failure, 64 MiB of states. For a run of an earlier version, replay its schedule.json"
             .to_owned()
     };
     io::Error::other(format!(
