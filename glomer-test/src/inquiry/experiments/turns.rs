@@ -18,7 +18,7 @@ use crate::inquiry::Inquiry;
 use crate::inquiry::budget::Budget;
 use crate::judge::Trial;
 
-/// Returns the chosen turns, and all. Returns `None` if the run needs none, is too large for them, or its replay
+/// Returns the chosen turns, and all. Returns `None` if the run is too large or too slow for them, or its replay
 /// differs. `replayed` is an earlier replay with all states, if there is one.
 pub(super) fn turns(
     inquiry: &Inquiry,
@@ -26,13 +26,12 @@ pub(super) fn turns(
     budget: &mut Budget<'_>,
 ) -> io::Result<Option<(Turns, Vec<Turn>)>> {
     let trial = &inquiry.trial;
-    if is_explained(trial) || trial.run.journal.count() > MAX_EVENTS {
+    // A replay would wait again for a node that hangs.
+    let problem = trial.detailed_problem();
+    let is_slow = problem.is_some_and(|problem| !problem.has_ended_by_itself());
+    if is_slow || is_obvious(trial) || trial.run.journal.count() > MAX_EVENTS {
         return Ok(None);
     }
-    let why = inquiry.explanation();
-    let Some(reason) = why.decisive_reason() else {
-        return Ok(None);
-    };
     if replayed.is_none() {
         replayed = replay(trial, &Follow::states(), budget)?;
     }
@@ -41,7 +40,14 @@ pub(super) fn turns(
     };
 
     // After a gap, a function would get the changes of others.
-    let failed = time_of_failure(trial, reason);
+    let why = inquiry.explanation();
+    // A node that has exited is explained by its log and its last messages.
+    let reason = if problem.is_some() {
+        None
+    } else {
+        why.decisive_reason()
+    };
+    let failed = reason.map_or(trial.run.end(), |reason| time_of_failure(trial, reason));
     if let Some(gap) = replay.sightings.exact_until {
         if gap <= failed {
             return Ok(None);
@@ -57,35 +63,30 @@ pub(super) fn turns(
         return Ok(None);
     }
 
-    // A checker that misses something has no later operation to cite.
-    let end = match incident::explained_by(&trial.run, reason) {
-        Some(_) => failed,
-        None => failed.max(trial.run.epilogue.cut.unwrap_or(i64::MAX)),
-    };
-    let before = &all[..all.partition_point(|read| read.turn.time <= end)];
-    let first_states = read::first_states(&replay);
-    let has_states = !first_states.is_empty();
-    let turns = Turns {
-        recorded_until: replay.sightings.exact_until,
-        always_different: states::differing_paths(&first_states),
-        ..choose(
-            before,
-            has_states,
-            &Focus::new(reason),
-            &inquiry.experiments.trails,
-        )
-    };
-    Ok(Some((
-        turns,
-        all.into_iter().map(|read| read.turn).collect(),
-    )))
+    let chosen = reason.map(|reason| {
+        // A checker that misses something has no later operation to cite.
+        let end = match incident::explained_by(&trial.run, reason) {
+            Some(_) => failed,
+            None => failed.max(trial.run.epilogue.cut.unwrap_or(i64::MAX)),
+        };
+        let before = &all[..all.partition_point(|read| read.turn.time <= end)];
+        let first_states = read::first_states(&replay);
+        let has_states = !first_states.is_empty();
+        let trails = &inquiry.experiments.trails;
+        Turns {
+            recorded_until: replay.sightings.exact_until,
+            always_different: states::differing_paths(&first_states),
+            ..choose(before, has_states, &Focus::new(reason), trails)
+        }
+    });
+    let all = all.into_iter().map(|read| read.turn).collect();
+    Ok(Some((chosen.unwrap_or_default(), all)))
 }
 
 /// Returns whether the reason suffices. The error of a handler that always fails has its source location.
-fn is_explained(trial: &Trial) -> bool {
-    trial.run.explains_itself()
-        || trial.detailed_problem().is_some()
-        || trial.shows_only_errors() && !trial.is_worth_keeping()
+fn is_obvious(trial: &Trial) -> bool {
+    let always_fails = trial.shows_only_errors() && !trial.is_worth_keeping();
+    trial.run.explains_itself() || always_fails && trial.run.journal.faults().is_empty()
 }
 
 fn time_of_failure(Trial { run, plan, .. }: &Trial, reason: &Reason) -> i64 {

@@ -148,7 +148,7 @@ fn no_steps(dir: &Path) -> io::Error {
         )
     } else {
         "Only a failed, deterministic run in virtual time gets them, if its nodes use Glomer or show their states, \
-         and if it has at most 50,000 network events and, until the failure, 64 MiB of states. For a run of an earlier version, replay its schedule.json"
+         and if it has at most 50,000 network events and, until the failure, 64 MiB of states. A handler that always fails needs none. For a run of an earlier version, replay its schedule.json"
             .to_owned()
     };
     io::Error::other(format!(

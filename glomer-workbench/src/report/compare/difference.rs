@@ -19,20 +19,29 @@ pub(super) struct Difference {
     pub(super) text: String,
 }
 
-/// Compares the messages of two runs. Returns `None` if they are equal.
+/// Compares the messages of two runs and, if these are equal, their times. Returns `None` if both are equal.
 ///
 /// # Errors
 /// If the messages of a run cannot be read.
 pub(super) fn first(runs: &[ComparedRun<'_>; 2]) -> io::Result<Option<Difference>> {
     let mut diagrams = runs.map(|run| lamport::network_steps(run.input));
     let lengths = diagrams.each_ref().map(|(_, length)| *length);
-    let next = loop {
+    let mut first_delayed = None;
+    let mut next = loop {
         let next = diagrams.each_mut().map(|(events, _)| events.next());
         let [one, other] = next.each_ref().map(|side| Some(what(&side.as_ref()?.1)));
         if one != other || one.is_none() {
             break next;
         }
+        let [one, other] = next.each_ref().map(|side| Some(side.as_ref()?.1.time));
+        if one != other {
+            first_delayed.get_or_insert(next);
+        }
     };
+    let differs_in_time = next.iter().all(Option::is_none);
+    if differs_in_time {
+        next = first_delayed.unwrap_or_default();
+    }
     for run in runs {
         run.input.journal.readable()?;
     }
@@ -43,8 +52,14 @@ pub(super) fn first(runs: &[ComparedRun<'_>; 2]) -> io::Result<Option<Difference
     };
     let steps = [0, 1].map(|side| next[side].as_ref().map_or(lengths[side], |(step, _)| *step));
     let step = steps[usize::from(lengths[1] > lengths[0])];
-    let time = text::moment(event.time);
-    let described = [one, other].map(|event| event.map_or("ended".to_owned(), describe));
+    let time = text::moment(other.map_or(event.time, |other| other.time.min(event.time)));
+    let described = [one, other].map(|event| match event {
+        Some(event) if differs_in_time => {
+            format!("{} at {}", describe(event), text::moment(event.time))
+        }
+        Some(event) => describe(event),
+        None => "ended".to_owned(),
+    });
     let [one, other] = [0, 1].map(|side| format!("{}: {}", runs[side].name, described[side]));
     let text = format!("The runs differ from {time} on. {one}. {other}.");
     Ok(Some(Difference { steps, step, text }))

@@ -21,6 +21,10 @@ struct ChangingStep<'a> {
     call: String,
     location: String,
     anchor: String,
+    /// The message that it handled, and those that it sent.
+    message: Option<u64>,
+    sent: Vec<u64>,
+    is_failure: bool,
     /// Each path with its old and its new value.
     changes: Vec<[String; 3]>,
 }
@@ -42,6 +46,9 @@ pub(super) fn write(dir: &Path, steps: &[Turn]) -> io::Result<Option<String>> {
                 call: short(&call),
                 location,
                 anchor: anchor(step),
+                message: step.delivered().map(|quote| quote.id),
+                sent: step.sent.iter().map(|quote| quote.id).collect(),
+                is_failure: step.has_panicked || step.breaks_invariant,
                 changes: step
                     .changes
                     .iter()

@@ -73,7 +73,9 @@ class Film {
   // `turn` is the selected step of a node, if any.
   inspect(time, chosen, turn) {
     this.node = chosen ?? turn?.node ?? this.#nodeOfEvent();
-    this.inspector.showEvent(turn?.hasEvent === false ? [] : this.#event, this.at);
+    const event = turn?.hasEvent === false ? [] : this.#event;
+    this.inspector.showEvent(event, this.at);
+    this.inspector.showChangedFields(this.node, time, this.node === this.#nodeOfEvent() ? event[0] : undefined, this.at);
     this.inspector.showNode(this.node, chosen !== null, this.#arrows, this.at, time, this.faults(time));
   }
 

@@ -107,16 +107,23 @@ class Inspector {
     const { scene, names, failure } = this.#run;
     this.#find(".node").hidden = name === null;
     this.#fill(".node h2", name, () => [name ?? ""]);
-    const conditions = new Set(faults.flatMap(({ struck }) => struck).filter(([node]) => node === name).map(([, condition]) => condition));
-    const isDown = conditions.has("killed") || conditions.has("wiped");
+    // At the end of a fault, the node runs again.
+    const struck = faults.filter(({ stop }) => stop !== time).flatMap(({ struck }) => struck);
+    const conditions = new Set(struck.filter(([node]) => node === name).map(([, condition]) => condition));
+    if (scene.exits.some(({ node, start, stop }) => node === name && start <= time && time < (stop ?? Infinity))) conditions.add("exited");
+    const isDown = ["killed", "wiped", "exited"].some((condition) => conditions.has(condition));
     this.#fill(".condition", [...conditions].join(), () => (conditions.size ? [(isDown ? "down: " : "") + [...conditions].join(", ")] : []));
     this.#find(".node").classList.toggle("down", isDown);
     this.#find(".node select").value = isChosen ? name : "";
-    this.#changed.show(name, time);
     this.#states.show(name, time, failure?.step === step && names[failure.node] === name ? failure.state : null);
     this.#fill(".stateless", name, () => (scene.states?.[name] ? [] : [`The run has no states of ${name}.`]));
     this.#showLog(name, time);
     this.#fill(".node-now", `${name} ${step}`, () => this.#lastMessages(name, arrows, step));
+  }
+
+  // Shows what the step of a node changed at an event, or else at a time.
+  showChangedFields(name, time, arrow, event) {
+    this.#changed.show(name, time, arrow, event);
   }
 
   // Shows the last lines up to a time, and marks those of that time.

@@ -49,7 +49,7 @@ class Journey {
 
   constructor(wanted, run, scene) {
     const { fields, carriers, keys } = scene;
-    this.#carriers = carriers && wanted === Journey.usual(scene) ? new Set(carriers) : null;
+    this.#carriers = carriers && String(Journey.read(wanted)) === String(Journey.read(Journey.usual(scene) ?? "")) ? new Set(carriers) : null;
     [this.#wanted, this.#key] = Journey.read(wanted);
     this.#keys = Object.hasOwn(keys, this.#wanted) ? keys[this.#wanted] : [];
     this.#hasText = matcher(this.#wanted);
@@ -106,7 +106,7 @@ class Journey {
     const dropped = [...this.#drops.values()].flat().length;
     const found = never.length < this.#nodes.length ? `${this.#learned.size} of ${this.#nodes.length} nodes learned of it; ${new Intl.ListFormat("en-GB").format(never)} never did`
       : dropped ? `no node learned of it; ${dropped} message${dropped === 1 ? " was" : "s were"} dropped`
-      : `no message to a node has the value ${this.#wanted}`;
+      : `no message to a node has the value ${this.#wanted}${this.#key === undefined ? "" : ` of key ${this.#key}`}`;
     return found + (this.#run.parts.isWhole ? "" : ", as far as the page has the messages");
   }
 

@@ -8,6 +8,7 @@ use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::internal::ReasonExt;
 use glomer_checkers_core::verdict::Reason;
 use glomer_engine::internal::period::{Change, FaultPeriod};
+use glomer_runtime::internal::StepEnd;
 use glomer_test::internal::explanation::index::fields::ValueFields;
 use glomer_test::internal::report::diagram::words;
 use glomer_test::internal::stored::page_input::ReportInput;
@@ -81,6 +82,7 @@ struct Scene<'a> {
     logs: Vec<TimedLog<'a>>,
     /// The files with the states of nodes, by the names of the nodes.
     states: BTreeMap<&'a str, String>,
+    exits: Vec<NodeExit<'a>>,
     /// The file with the changes of the steps.
     changed_fields: Option<String>,
 }
@@ -118,6 +120,37 @@ struct Operation<'a>(
     Option<String>,
     String,
 );
+
+/// A time in which a node was down because it had ended by itself.
+#[derive(Serialize)]
+struct NodeExit<'a> {
+    node: &'a str,
+    start: i64,
+    stop: Option<i64>,
+}
+
+fn exits<'a>(run: &ReportInput<'a>, diagram: &Diagram) -> Vec<NodeExit<'a>> {
+    let mut exits = Vec::new();
+    let mut next_steps: BTreeMap<&str, i64> = BTreeMap::new();
+    for step in run.journal.steps.iter().rev() {
+        let stop = next_steps.insert(&step.node, step.time);
+        if step.end == StepEnd::Fatal {
+            exits.push(NodeExit {
+                node: &step.node,
+                start: step.time,
+                stop,
+            });
+        }
+    }
+
+    // An exit without a recorded step has ended the run.
+    exits.extend(run.exited.map(|node| NodeExit {
+        node,
+        start: diagram.end,
+        stop: None,
+    }));
+    exits
+}
 
 /// Returns the data as JSON. `dir` has the logs.
 ///
@@ -178,6 +211,7 @@ pub(in crate::report) fn scene(
         replay: run.is_virtual.then_some(run.replay),
         logs: logs::timed(dir, &paths, opening.time(operations))?,
         states: states::copy(dir, &paths)?,
+        exits: exits(run, diagram),
         changed_fields: changed_fields::write(dir, run.steps)?,
     };
     Ok(json(&scene))

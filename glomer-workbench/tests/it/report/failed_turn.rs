@@ -126,6 +126,15 @@ fn assert_shows_the_timer(report: &Report) {
 }
 
 #[test]
+fn a_failure_has_only_the_changes_of_its_own_step() {
+    let report = report_of(|| echo_test().always(is_dark).run::<Lamp>().assert_valid());
+    let script = "await until(() => find('.changed-now li')); return texts('.changed-now li')";
+    if let Some([seen]) = look(&report, [("", script)]) {
+        assert_eq!(seen, json!(["is_lit false → true"]));
+    }
+}
+
+#[test]
 fn an_invariant_that_a_timer_breaks_fits_one_screen() {
     let report = report_of(|| echo_test().always(is_dark).run::<Lamp>().assert_valid());
     assert_shows_the_timer(&report);
@@ -228,6 +237,14 @@ fn a_panic_is_marked_in_the_timeline_and_the_headline_leads_to_it() {
 fn a_panic_that_ends_a_process_is_marked_too() {
     let ran = run(FATAL, "test -w echo --node-count 1 --time-limit 3 --seed 1");
     assert_leads_to_failure(&ran.dir, "panics and exits");
+
+    let script = "const condition = await until(() => find('.inspector .condition').textContent);
+        press('Home');
+        await until(() => !find('.inspector .condition').textContent);
+        return condition";
+    if let Some(seen) = run_scripts(&[(&ran.dir, "", script)]) {
+        assert_eq!(seen, ["down: exited"]);
+    }
 }
 
 fn assert_leads_to_failure(dir: &Path, what: &str) {

@@ -68,16 +68,19 @@ fn a_dead_node_says_that_it_is_down() {
         "-w broadcast --node-count 3 --time-limit 6 --rate 20 --nemesis kill --nemesis-interval 1 --seed 1",
     );
     let script =
-        "const [{ start, struck: [[node]] }] = JSON.parse(find('#scene').textContent).faults;
+        "const [{ start, stop, struck: [[node]] }] = JSON.parse(find('#scene').textContent).faults;
         const at = async (time) => {
             const before = find('.now').value;
             window.location.hash = `#time-${time}?node=${node}`;
             await until(() => find('.now').value !== before && find('.node select').value === node);
             return [texts('.inspector .condition')[0], all('.inspector .down').length];
         };
-        return [await at(start + 1), await at(-1e12)]";
+        const seen = [await at(start + 1), await at(-1e12)];
+        window.location.hash = `#step-${stop}--${node}`;
+        await until(() => find('.now').value.includes('kill'));
+        return [...seen, texts('.inspector .condition')[0]]";
     if let Some([seen]) = look(&report, [("", script)]) {
-        assert_eq!(seen, json!([["down: killed", 1], ["", 0]]));
+        assert_eq!(seen, json!([["down: killed", 1], ["", 0], ""]));
     }
 }
 

@@ -106,7 +106,11 @@ fn a_delay_keeps_the_delivery_of_a_dropped_message() {
     let schedule: Value =
         serde_json::from_slice(&fs::read(late.join("schedule.json")).unwrap()).unwrap();
     assert_eq!(schedule["message-changes"][0], deliver);
-    assert!(!said.as_str().unwrap().contains("dropped"), "{said}");
+    let said = said.as_str().unwrap();
+    assert!(
+        said.starts_with("The runs differ") && !said.contains("dropped"),
+        "{said}"
+    );
     assert_eq!(comparison(&late).unwrap()[2], json!([]));
 }
 
