@@ -57,14 +57,17 @@ fn assert_shrinking_keeps_the_failure(planted: &Planted, tests: &Tests) {
         .iter()
         .all(|entry| entry.fault != Drift.name())
     {
+        // Nor does it have the invariants, and it refuses a schedule that names them.
+        let mut unchecked = schedule.clone();
+        unchecked.failed_check = None;
+        fs::write(&file, unchecked.to_json().unwrap()).unwrap();
         let output = sandbox
             .command(&["test", "-w", &schedule.workload, "--clock", "virtual"])
             .args(["--schedule", "schedule.json", "--bin", bin("planted")])
             .args(["--seed", &seed.to_string(), "--", name, "mended"])
             .output()
             .unwrap();
-        let printed = String::from_utf8_lossy(&output.stdout);
-        assert!(output.status.success(), "{name}: {printed}");
+        assert!(output.status.success(), "{name}: {output:?}");
     }
 }
 
