@@ -6,7 +6,7 @@ use std::path::Path;
 
 use glomer_runtime::internal::LogLine;
 
-/// Returns the last lines of a file, at most 16 KiB, with backtraces [`folded`].
+/// Returns the last lines of a file, at most 16 KiB, without the middle of a backtrace.
 pub fn last_lines(path: &Path, count: usize) -> Vec<String> {
     const READ: u64 = 64 << 10;
     const KEPT: usize = 16 << 10;

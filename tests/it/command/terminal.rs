@@ -44,11 +44,14 @@ fn a_failed_run_fits_into_the_terminal() {
     ] {
         let text = output(dir.path(), width, args);
         if args.starts_with("test -q") {
-            // The diagram has its columns, and the command can be copied.
+            // The command can be copied.
             let joined = text.replace(" \\\n    ", " ");
-            for part in ["     seconds n", "×", "Why: value ", " --schedule store/"] {
+            for part in ["Why: value ", " --schedule store/"] {
                 assert!(joined.contains(part), "{part:?} is not in:\n{text}");
             }
+        } else if args.starts_with("explain") {
+            // The diagram has its columns.
+            assert!(text.contains("seconds n") && text.contains('×'), "{text}");
         }
     }
 }

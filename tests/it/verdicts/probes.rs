@@ -96,7 +96,7 @@ fn the_smallest_run_shows_the_first_request_that_a_stuck_node_did_not_serve() {
         "n0 is stuck",
     );
     assert!(text.contains("→ 3 operations, 0 faults"), "{text}");
-    assert!(text.contains(" operation 6: echo "), "{text}");
+    assert!(text.contains("in which it got operation 6,"), "{text}");
     assert!(text.contains(" s (operation 6)."), "{text}");
 }
 

@@ -539,7 +539,7 @@ fn a_failing_run_is_shrunk_and_its_schedule_fails_again() {
         "\nWhy: value ",
         " → 1 operation, 1 fault",
         " s  partition until ",
-        " (dropped)",
+        ": dropped by a partition",
     ] {
         assert!(text.contains(part), "{part} is not in {text}");
     }

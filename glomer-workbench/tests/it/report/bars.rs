@@ -3,9 +3,8 @@
 use serde_json::json;
 use tempfile::TempDir;
 
-use super::browser::run_scripts_in;
 use super::sample::{Net, Report};
-use super::screen::{SEEN, failing, look};
+use super::screen::{failing, look};
 use crate::check::command::check;
 
 /// Returns the page of a log that is not valid.
@@ -89,12 +88,10 @@ fn a_client_has_the_name_of_its_lane_and_a_failure_has_one_colour() {
             lanes, isOfClient.every(Boolean),
             /process [0-9]/.test(find('main').textContent), new Set(reds).size, isApart,
         ]";
-    // In a narrower window, the clients share a lane.
-    let script = format!("{SEEN}\n{script}");
-    let Some(seen) = run_scripts_in((1920, 800), &[(&failing(options), "", &script)]) else {
+    let Some([seen]) = look(&failing(options), [("", script)]) else {
         return;
     };
-    assert_eq!(seen, [json!([true, true, false, 1, true])]);
+    assert_eq!(seen, json!([true, true, false, 1, true]));
 }
 
 #[test]
