@@ -233,7 +233,7 @@ fn the_smallest_failing_run_is_printed_with_a_command_that_repeats_it() {
     for part in [
         " → 1 operation, 1 fault",
         "Why: value ",
-        " (dropped)",
+        ": dropped by a partition",
         ", but the partition from ",
         "smallest/index.html\nTo repeat this run:",
     ] {

@@ -663,7 +663,7 @@ mod slow {
                 125
             ])
         );
-        let ten = "n0 → n1, sent at 10.0 ms, received 2.990 s later. Message 11 from n0 to n1, #10 of the run, event 20.";
+        let ten = "n0 → n1, sent at 10.0 ms, received 2.990 s later. Message 10 from n0 to n1, #10 of the run, event 20.";
         assert_eq!(
             keys,
             json!([
