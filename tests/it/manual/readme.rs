@@ -186,7 +186,7 @@ fn commands(text: &str) -> Vec<DocumentedCommand> {
 
 /// Commands that this test does not check, and where or by whom they are run.
 const RUN_ELSEWHERE: [(&str, &str); 23] = [
-    ("grep ", "tests/it/explain/rare_steps.rs searches that file"),
+    ("grep ", ".ci/full how_to"),
     ("cp ", ".ci/full how_to"),
     ("mkdir ", ".ci/full how_to"),
     ("cargo new ", "by hand; examples/latest has these crates"),

@@ -91,6 +91,11 @@ fn prepare(page: &str, text: &str, reader: &mut Reader) {
                 reader.expect(&format!("{convert} | glomer check --strict -"), 255);
             }
         }
+        "reading-a-failure" => {
+            let search = "glomer test -w broadcast --node-count 3 --time-limit 5 --rate 10 --latency 10 \
+                          --nemesis partition --nemesis-interval 1 --clock virtual --seed 1";
+            reader.expect(&format!("{search} --bin {}", bin("flood")), 1);
+        }
         "stored-runs" => {
             let script = format!(
                 r"printf '#!/bin/sh\nexec {}\n' > path/to/node",
