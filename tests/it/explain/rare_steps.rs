@@ -111,6 +111,54 @@ fn the_list_has_the_rare_change_and_the_failing_step_even_in_a_long_state() {
     }
 }
 
+mod cycling {
+    use std::fmt;
+
+    use glomer_runtime::prelude::*;
+
+    /// Looks like an enum with 30 variants.
+    #[derive(Default)]
+    struct Phase(u64);
+
+    impl fmt::Debug for Phase {
+        fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+            write!(out, "Phase{}", self.0 % 30)
+        }
+    }
+
+    /// Forgets its sum once, and then has more kinds of steps than the list has rows.
+    #[derive(Debug, Default)]
+    pub(super) struct State {
+        phase: Phase,
+        sum: u64,
+    }
+
+    #[every("100ms")]
+    fn cycle(state: &mut State) {
+        state.phase.0 += 1;
+        if state.phase.0 == 15 {
+            state.sum = 0;
+        }
+    }
+
+    #[handler("add")]
+    fn add(state: &mut State, delta: u64) {
+        state.sum += delta;
+    }
+
+    #[handler("read", reply = "value")]
+    fn read(state: &State) -> u64 {
+        state.sum
+    }
+}
+
+#[test]
+fn an_early_rare_step_beats_many_later_kinds_of_steps() {
+    let test = Test::new(GCounter).schedule(schedule("g-counter", &[(0, "add", "3")], json!([])));
+    let text = failure(test.shrink(secs(0)).run::<cycling::State>());
+    assert!(in_one_line(&text).contains(": sum 3 → 0; phase "), "{text}");
+}
+
 #[test]
 fn all_steps_are_in_a_file_and_the_command_selects_among_them() {
     let text = miscounted(0);
