@@ -51,7 +51,9 @@ fn a_failed_run_fits_into_the_terminal() {
             }
         } else if args.starts_with("explain") {
             // The diagram has its columns.
-            assert!(text.contains("seconds n") && text.contains('×'), "{text}");
+            for part in ["     seconds n", "×"] {
+                assert!(text.contains(part), "{part:?} is not in:\n{text}");
+            }
         }
     }
 }
