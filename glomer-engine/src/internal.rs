@@ -53,3 +53,4 @@ pub mod engine {
 pub mod version {
     pub use crate::version::*;
 }
+pub use crate::faults::spared::Spared;

@@ -95,7 +95,7 @@ mod search;
 mod stored;
 mod trace;
 
-pub use case::NemesisTiming;
+pub use case::{NemesisTargets, NemesisTiming};
 #[doc(inline)]
 pub use glomer_checkers_core::{checker, edn, history, objects, verdict};
 #[doc(inline)]

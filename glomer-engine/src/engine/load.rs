@@ -64,7 +64,7 @@ impl Engine {
             .nemesis
             .next()
             .filter(|at| *at < self.plan.time_limit)?;
-        self.faults.moment_for(self.load.when(planned)?)
+        self.faults.moment_for(self.load.when(planned))
     }
 
     fn scheduled_ops(&mut self, now: Duration, passed: Duration) -> bool {

@@ -13,9 +13,9 @@ use super::clients::Owner;
 use super::epilogue::{Epilogue, Failover};
 use crate::faults::grudge::isolation;
 use crate::faults::schedule::FinalCrash;
+use crate::faults::spared::FAILOVER;
 use crate::faults::{Effect, Fault, PowerLoss, Strike};
 
-const FAILOVER: &str = "failover";
 const KILL_OF_ALL: &str = "kill-of-all-nodes";
 
 impl Engine {
@@ -44,9 +44,9 @@ impl Engine {
         turns.nth(self.epilogue.failovers)
     }
 
-    /// Returns all nodes, except one that alone serves clients. Without it, no probe could run.
+    /// Returns all nodes, except the spared ones, and one that alone serves clients. Without it, no probe could run.
     fn dispensable_nodes(&self) -> impl Iterator<Item = usize> {
-        (0..self.nodes.len()).filter(|node| self.cast.client_nodes() != [*node])
+        (0..self.nodes.len()).filter(|node| self.cast.client_nodes() != [*node] && !self.plan.spares(FAILOVER, *node))
     }
 
     /// Returns the number of the other nodes that serve clients.
@@ -106,11 +106,13 @@ impl Engine {
             let implied = self.schedule.kills_all().then_some(FinalCrash::AfterTurn);
             return self.scheduled_crash.or(implied);
         }
-        let mut faults = self.plan.faults.iter();
-        if !faults.any(|fault| fault.may_kill_all(&self.plan)) && !self.schedule.kills_all() {
+        let plan = &self.plan;
+        let mut faults = plan.faults.iter();
+        let may_kill_all = faults.any(|fault| fault.may_kill_all(plan) && !plan.spares_any(fault.name()));
+        if !may_kill_all && !self.schedule.kills_all() {
             return None;
         }
-        Some(if self.plan.drops_unsynced() {
+        Some(if plan.drops_unsynced() && !plan.spares_any(PowerLoss.name()) {
             FinalCrash::PowerLoss
         } else if self.is_virtual {
             FinalCrash::Kill

@@ -142,6 +142,24 @@ impl Effect {
         })
     }
 
+    /// Returns the node of an effect on a single node.
+    pub(super) fn node(&self) -> Option<usize> {
+        match *self {
+            Effect::Kill(node)
+            | Effect::PowerLoss(node)
+            | Effect::Wipe(node)
+            | Effect::Start(node)
+            | Effect::Pause(node)
+            | Effect::Resume(node)
+            | Effect::Rate(node, _)
+            | Effect::Leap(node, _)
+            | Effect::WallClock(node, _)
+            | Effect::DiskHealth(node, _)
+            | Effect::DiskLatency(node, _) => Some(node),
+            _ => None,
+        }
+    }
+
     /// Returns the effect with new numbers. `number` has none for a node that is removed. Returns `None` if the
     /// effect concerns only such nodes.
     pub(super) fn renumber(&self, number: impl Fn(usize) -> Option<usize>) -> Option<Effect> {

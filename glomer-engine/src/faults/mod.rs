@@ -34,6 +34,7 @@ mod sets;
 mod skew;
 mod slow;
 mod slow_disk;
+pub(crate) mod spared;
 pub(crate) mod step_kind;
 mod tail_latency;
 mod target;

@@ -222,6 +222,12 @@ impl Nemesis {
         if let Some(replay) = &mut self.replay {
             return replay.strike(plan);
         }
+        let mut operation = self.draw(plan, at, now);
+        operation.spare(plan, at);
+        operation
+    }
+
+    fn draw(&mut self, plan: &Plan, at: Duration, now: Duration) -> NemesisOp {
         if let Some(rounds) = &mut self.rounds
             && rounds.next() <= at
         {

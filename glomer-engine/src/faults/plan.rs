@@ -13,6 +13,7 @@ use glomer_runtime::sim::{Chooser, Delivery, Host, Latency};
 use super::effect::{Effect, Needs};
 use super::rounds::CutKind;
 use super::schedule::Schedule;
+use super::spared::{FAILOVER, Spared};
 use super::target::Target;
 use crate::workloads::experiment::Experiment;
 use crate::workloads::{AnyWorkload, Asks, Setting, Workload};
@@ -47,6 +48,9 @@ pub struct Plan {
     /// With fewer than three nodes, this has no effect.
     #[doc(hidden)]
     pub keeps_majority: bool,
+    /// The nodes that faults leave alone.
+    #[doc(hidden)]
+    pub spared: Vec<Spared>,
     /// Probability that a message gets lost: during the whole run, or during [`Loss`](super::Loss)
     /// if the plan has that fault.
     pub p_loss: Option<f64>,
@@ -117,6 +121,10 @@ impl Default for JournalLimits {
 }
 
 impl Plan {
+    /// Maelstrom's duration of the load phase.
+    #[doc(hidden)]
+    pub const TIME_LIMIT: Duration = Duration::from_secs(60);
+
     /// Returns a plan with Maelstrom's defaults and one client for each node: 5 operations a second
     /// for 60 s, no latency and no faults. The seed is 0.
     pub fn new(workload: impl Workload, nodes: usize) -> Plan {
@@ -130,13 +138,14 @@ impl Plan {
             setting: Setting::new(nodes),
             seed: 0,
             interval: Some(Duration::from_millis(200)),
-            time_limit: Duration::from_secs(60),
+            time_limit: Plan::TIME_LIMIT,
             latency: Latency::default(),
             delivery: Delivery::InTurn,
             disk_latency: Latency::default(),
             faults: Faults::none(),
             nemesis_interval: Duration::from_secs(10),
             keeps_majority: false,
+            spared: Vec::new(),
             p_loss: None,
             p_duplicate: None,
             recovery_time: RECOVERY_TIME,
@@ -234,6 +243,9 @@ impl Plan {
                 "failover needs a node that takes over; add nodes, or do not require failover"
                     .to_owned(),
             );
+        }
+        if self.setting.requires_failover && (0..nodes).all(|node| self.spares(FAILOVER, node)) {
+            return Err("failover would cut off no node, because all are spared; spare fewer".to_owned());
         }
         if self.setting.requires_every_node && !workload.has_probes(&self.setting) {
             return Err(format!(

@@ -66,6 +66,14 @@ impl Schedule {
 
         let mut named = Vec::new();
         for (index, entry) in self.faults.iter().enumerate() {
+            let mut nodes = entry.effects.iter().filter_map(Effect::node);
+            if let Some(node) = nodes.find(|node| plan.spares(&entry.fault, *node)) {
+                let problem = format!(
+                    "the fault targets {}, which is spared; remove the fault, or do not spare that node",
+                    self.nodes[node]
+                );
+                return Err(ScheduleError::at("faults", index, problem));
+            }
             let fault = fault_in(&plan, &entry.fault);
             named.push((
                 entry.begin,

@@ -47,6 +47,9 @@ pub struct Schedule {
     pub settings: BTreeMap<String, String>,
     /// Whether shrinking found the schedule.
     pub is_shrunk: bool,
+    /// The size of the run from which shrinking began.
+    #[doc(hidden)]
+    pub shrunk_from: Option<RunSize>,
     /// The rules of the engine under which the run was recorded.
     #[doc(hidden)]
     pub modes: Modes,
@@ -67,6 +70,20 @@ pub struct Schedule {
     /// The command line in a file before version 13. It may have a secret, so no new file gets it.
     #[doc(hidden)]
     pub typed_command: Vec<String>,
+}
+
+/// The settings of a run that shrinking reduces. They mean the same as in a [`Schedule`].
+#[doc(hidden)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+pub struct RunSize {
+    pub nodes: Vec<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub client_nodes: Option<Vec<String>>,
+    #[serde(deserialize_with = "integer::deserialize")]
+    pub concurrency: usize,
+    #[serde(with = "seconds")]
+    pub time_limit: Duration,
 }
 
 /// The rules that differ between runs, because a replay keeps those of its recording.
@@ -213,6 +230,17 @@ impl Schedule {
             size += &format!(", {name} = {value}");
         }
         size
+    }
+
+    /// Returns the settings that shrinking reduces.
+    #[doc(hidden)]
+    pub fn run_size(&self) -> RunSize {
+        RunSize {
+            nodes: self.nodes.clone(),
+            client_nodes: self.client_nodes.clone(),
+            concurrency: self.concurrency,
+            time_limit: self.time_limit,
+        }
     }
 
     /// Returns the nodes, and the threads that use them.

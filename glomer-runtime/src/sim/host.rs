@@ -240,6 +240,13 @@ impl Host {
         self.choices = Rc::new(Choices::new(chooser));
     }
 
+    /// Returns the time that a node sees. It is zero until the first turn after a restart.
+    pub(super) fn time_of(&self, now: Duration, node: usize) -> Duration {
+        let member = &self.members[node];
+        let shown = member.clock.at(now);
+        shown.saturating_sub(member.origin.unwrap_or(shown))
+    }
+
     /// Returns the options that nodes have asked for.
     pub fn choices(&self) -> BTreeMap<String, Chosen> {
         self.choices.made()

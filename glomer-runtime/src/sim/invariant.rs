@@ -63,6 +63,20 @@ impl<S: CheckedState + ?Sized> Turn<'_, S> {
         self.host.cases.note(case, is_reached);
     }
 
+    /// Returns the time that the node with this name would get from [`Context::now`](crate::Context::now) at this
+    /// moment. That clock may be skewed, begins at zero after a restart, and keeps running during a pause. So compare a
+    /// deadline in a node's state, such as the end of its lease, with this time, and not with [`now`](Turn::now).
+    ///
+    /// # Panics
+    /// If the cluster has no such node.
+    #[track_caller]
+    pub fn clock(&self, node: &str) -> Duration {
+        match self.host.names().iter().position(|name| name == node) {
+            Some(index) => self.host.time_of(self.now, index),
+            None => panic!("the cluster has no node `{node}`; its nodes are {}", self.host.names().join(", ")),
+        }
+    }
+
     /// Passes the state of each running node of the [type `S`](CheckedState) to `look`, with the name of the node, in the order of
     /// the nodes. This node is among them. A crash may undo the states of the others, whatever
     /// [`is_durable`](Turn::is_durable) says.

@@ -77,6 +77,7 @@ impl Case {
                 None
             },
             node_count: if self.swarm { None } else { self.node_count },
+            min_nodes: None,
             rules: Rules {
                 drew_latency: drawn.latency.is_some(),
                 ..self.rules
@@ -86,7 +87,15 @@ impl Case {
             drawn: drawn.in_few_words(),
             ..self.clone()
         };
-        given.overridden_by(drawn)
+        let mut case = given.overridden_by(drawn);
+
+        // The command that repeats the run would refuse to spare what the seed has left out.
+        if let Some(mut spare) = case.spare.take() {
+            let plan = case.unchecked_plan(workload, seed);
+            spare.retain(|spared| plan.check_spared(spared).is_ok());
+            case.spare = (!spare.is_empty()).then_some(spare);
+        }
+        case
     }
 
     /// Returns whether the seed may cut nodes off from the services. Under `loss`, they must already survive lost messages
@@ -166,11 +175,8 @@ impl Case {
         let mut setting = plan.setting.clone();
         let max = setting.nodes.len();
         // A majority of fewer than three nodes cannot spare one.
-        let min = if setting.requires_failover {
-            max.min(3)
-        } else {
-            1
-        };
+        let usual_min = if setting.requires_failover { 3 } else { 1 };
+        let min = self.min_nodes.unwrap_or(usual_min).min(max);
         let count = min + rng("nodes").below((max + 1 - min) as u64) as usize;
         setting.nodes.truncate(count);
         setting.concurrency = (setting.concurrency * setting.client_nodes().len())

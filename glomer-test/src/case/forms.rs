@@ -13,6 +13,7 @@ use std::time::Duration;
 use clap::ValueEnum;
 use glomer_checkers_core::checker::{Availability, ConsistencyModel};
 use glomer_engine::faults::{self, Faults};
+use glomer_engine::internal::Spared;
 use glomer_engine::internal::limits::{LONGEST, MAX_KEYS, MAX_NODES, MAX_TXN_LENGTH};
 use glomer_runtime::sim::Latency;
 
@@ -67,6 +68,11 @@ pub const SHAPED_LATENCY: Form<Latency> = Form {
 pub(super) const NAMES: Form<Vec<String>> = Form {
     read: |text| text.split(',').map(parse).collect(),
     text: |names| names.join(","),
+};
+
+pub(super) const SPARED: Form<Vec<Spared>> = Form {
+    read: |text| text.split_terminator(',').map(parse).collect(),
+    text: |all| all.iter().map(Spared::to_string).collect::<Vec<_>>().join(","),
 };
 
 pub(super) const MODELS: Form<Vec<ConsistencyModel>> = Form {
@@ -127,6 +133,13 @@ pub fn positive<T: FromStr + PartialOrd + From<u8>>(text: &str) -> Result<T, Str
 pub fn positive_up_to(text: &str, max: usize) -> Result<usize, String> {
     let number = positive(text).ok().filter(|number| *number <= max);
     number.ok_or_else(|| format!("must be an integer above 0, and at most {max}"))
+}
+
+/// Reads a duration such as `10m`. As in the other options, a number alone means seconds.
+pub fn search_time(text: &str) -> Result<Duration, String> {
+    let time = (SECONDS.read)(text).or_else(|_| humantime::parse_duration(text));
+    let time = time.ok().filter(|time| !time.is_zero());
+    time.ok_or_else(|| "must be a duration above 0, such as 90s, 10m or 2h".to_owned())
 }
 
 pub fn fault_set(name: &str) -> Result<Faults, String> {

@@ -53,12 +53,13 @@ impl Case {
         let has_latency = self.latency.is_some()
             || !plan.latency.mean().is_zero()
             || self.rules.role == Role::Search;
-        let rules: [Rule; 4] = [
+        let rules: [Rule; 5] = [
             (
                 given!(self: nemesis_interval, nemesis_targets, nemesis_timing),
                 self.nemesis.is_none() && !is_replay,
                 without("nemesis"),
             ),
+            (given!(self: min_nodes), !self.swarm, without("swarm")),
             (given!(self: latency_dist), !has_latency, without("latency")),
             (
                 given!(self: consistency_models),
@@ -81,7 +82,7 @@ impl Case {
             return Err(error);
         }
 
-        // A schedule has its own nodes and clients.
+        // A schedule has its own nodes, clients and faults.
         if is_replay {
             return Ok(());
         }
@@ -91,6 +92,18 @@ impl Case {
                 "the cluster would have one node, called `{name}`. For {name} nodes, type {option} {name}"
             ));
         }
+        let count = plan.setting.nodes.len();
+        if let Some(min) = self.min_nodes.filter(|min| *min > count) {
+            return Err(format!(
+                "{} is {min}, but the cluster has at most {count}; lower it, or add nodes",
+                style.name("min_nodes")
+            ));
+        }
+        for spared in self.spare.iter().flatten() {
+            let checked = plan.check_spared(spared);
+            checked.map_err(|problem| format!("{} {spared}: {problem}", style.name("spare")))?;
+        }
+
         let nodes = plan.setting.client_nodes();
         let clients = plan.setting.concurrency;
         // Only the clients of a custom workload ask other nodes than their own.

@@ -22,6 +22,7 @@ use glomer_checkers_core::checker::{Availability, ConsistencyModel};
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::faults::schedule::Schedule;
 use glomer_engine::faults::{Faults, LinkKind, MessageChange};
+use glomer_engine::internal::Spared;
 use glomer_engine::workloads::{Asks, Topology};
 use glomer_runtime::sim::Latency;
 use serde::{Deserialize, Serialize};
@@ -73,6 +74,7 @@ table! {
     // text, what a replay does with it, and how it changes the plan. A row sees the changes of those above it.
     nodes: Vec<String>, NAMES, Size, |plan, value| plan.setting.nodes = value;
     node_count: usize, NODE_COUNT, Size, |plan, value| plan.setting.nodes = numbered_nodes(0..value);
+    min_nodes: usize, NODE_COUNT, Size;
     client_nodes: Vec<String>, NAMES, Applies, |plan, value| plan.setting.named_client_nodes = Some(value);
     concurrency: Concurrency, parsed(), Size, |plan, value| plan.setting.concurrency = value.total(plan.setting.client_nodes().len());
     time_limit: Duration, SECONDS, Size, |plan, value| plan.time_limit = value;
@@ -89,6 +91,7 @@ table! {
     nemesis_interval: Duration, INTERVAL, Faults, |plan, value| plan.nemesis_interval = value;
     nemesis_targets: NemesisTargets, listed(), Faults, |plan, value| plan.keeps_majority = value == NemesisTargets::Minority;
     nemesis_timing: NemesisTiming, listed(), Faults, |plan, value| { plan.setting.faults_share_time = value != NemesisTiming::Separate; plan.setting.faults_in_rounds = value == NemesisTiming::Rounds };
+    spare: Vec<Spared>, SPARED, Applies, |plan, value| plan.spared = value;
     partition_services: bool, BOOL, Applies, |plan, value| plan.setting.partitions_services = value;
     lose_replies: bool, BOOL, Applies, |plan, value| plan.setting.loses_replies = value;
     p_loss: f64, PROBABILITY, Applies, |plan, value| plan.p_loss = Some(value);

@@ -23,7 +23,7 @@ impl Case {
         let case = if draws {
             self.draw(workload, seed)
         } else {
-            self.neighbour(seed)
+            self.neighbour(seed)?
         };
         let plan = case.plan(workload, seed)?;
         Ok((case, plan))

@@ -7,6 +7,7 @@ use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::AnyWorkload;
 use glomer_runtime::sim::Delivery;
 
+use super::forms::SPARED;
 use super::{Case, InReplay, millis, seconds};
 use crate::printable::quoted;
 
@@ -192,6 +193,9 @@ impl Case {
             if plan.setting.faults_in_rounds {
                 add("nemesis-timing", "rounds".to_owned());
             }
+        }
+        if let Some(spare) = &self.spare {
+            add("spare", (SPARED.text)(spare));
         }
         if plan.setting.partitions_services {
             add("partition-services", "true".to_owned());

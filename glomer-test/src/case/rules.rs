@@ -32,6 +32,15 @@ pub struct Rules {
 }
 
 impl Rules {
+    /// Returns the role by which all runs of this search are judged together. A regression test has runs of two roles.
+    pub(crate) fn role_of_search(self) -> Role {
+        if self.tries_neighbours {
+            Role::Replay
+        } else {
+            self.role
+        }
+    }
+
     /// Returns the rules of a run that does not name its own: one of Maelstrom, or of an early version.
     pub fn lenient() -> Rules {
         Rules {

@@ -77,6 +77,7 @@ impl Case {
         Case {
             nodes: None,
             node_count: None,
+            min_nodes: None,
             concurrency: None,
             time_limit: None,
             ..self
@@ -97,7 +98,10 @@ impl Case {
         style: Style,
     ) -> Result<Replay, String> {
         let recorded = Case::recorded_in(schedule)?;
-        check_faults(schedule)?;
+        // Sparing may leave a fault without a target.
+        if recorded.spare.is_none() {
+            check_faults(schedule)?;
+        }
         self.check_checks(schedule, &recorded, checks, style)?;
 
         let plan = self.unchecked_plan(workload, 0);

@@ -67,8 +67,10 @@ impl From<DeliveryOrder> for Delivery {
     }
 }
 
-/// The values of `--nemesis-targets`.
+/// How many nodes a fault targets at once: the values of `--nemesis-targets` and
+/// [`Test::nemesis_targets`](crate::Test::nemesis_targets).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+#[non_exhaustive]
 pub enum NemesisTargets {
     /// Any number of nodes.
     Any,

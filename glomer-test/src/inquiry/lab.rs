@@ -33,6 +33,8 @@ pub struct Lab<'a> {
     pub given: Option<Case>,
     /// The limit of shrinking, unless it is turned off.
     pub shrink_limit: Option<Duration>,
+    /// Whether the replay of a smallest run shrinks again.
+    pub shrinks_again: bool,
     /// Number of parallel runs of shrinking.
     pub threads: usize,
     /// The file that keeps a smallest run for the next search.
@@ -52,6 +54,7 @@ impl<'a> Lab<'a> {
             changes_messages: false,
             given: None,
             shrink_limit: None,
+            shrinks_again: true,
             threads: 1,
             cache: None,
             interrupt: &NEVER,
@@ -121,6 +124,9 @@ impl<'a> Lab<'a> {
 
     /// Returns the limits for shrinking a run, unless that is turned off.
     pub(crate) fn limits(&self, trial: &Trial) -> Option<Limits> {
+        if trial.rules.is_shrunk && !self.shrinks_again {
+            return None;
+        }
         let hosting = self.nodes.hosting(trial);
         Some(Limits::within(self.shrink_limit?, hosting, self.threads))
     }

@@ -20,7 +20,7 @@ pub(crate) const SLOW: Duration = Duration::from_secs(10);
 pub fn check(lab: &Lab<'_>, mut inquiry: Inquiry, wants_states: bool) -> Inquiry {
     let trial = &inquiry.trial;
     let is_in_process = lab.nodes.hosting(trial) == Hosting::InProcess;
-    if trial.can_run_again() && !lab.can_run_again(trial) && lab.shrink_limit.is_some() {
+    if trial.can_run_again() && !lab.can_run_again(trial) && lab.limits(trial).is_some() {
         let note =
             "Not shrunk: the message loop makes each run slow. `glomer shrink` shrinks it anyway.";
         inquiry.notes.push(note.to_owned());
@@ -54,7 +54,7 @@ pub fn check(lab: &Lab<'_>, mut inquiry: Inquiry, wants_states: bool) -> Inquiry
         }
     };
 
-    if needs_states && second.took >= SLOW && lab.can_run_again(trial) && lab.shrink_limit.is_some()
+    if needs_states && second.took >= SLOW && lab.can_run_again(trial) && lab.limits(trial).is_some()
     {
         explain_slowness(lab, &mut inquiry, second.took);
     }

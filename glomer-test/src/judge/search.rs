@@ -152,7 +152,7 @@ impl Tally {
 
         let has_conclusive_run = self.worst.is_some();
         // The few operations of a schedule need not let each function succeed.
-        if has_conclusive_run && self.rules.role == Role::Replay {
+        if has_conclusive_run && self.rules.role_of_search() == Role::Replay {
             return None;
         }
 

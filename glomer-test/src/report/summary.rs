@@ -184,7 +184,7 @@ impl Summary {
         self.invariants = run.checked_states.len();
         self.states += report.checked_states();
         self.coverage.add(&report.run);
-        self.role = rules.role;
+        self.role = rules.role_of_search();
         self.nodes_talked |= report.run.impact.nodes_talked;
         self.spared_services |= report.run.impact.spared_services;
 
@@ -306,6 +306,19 @@ impl Summary {
         let of_set = faults.iter().filter(|fault| fault.is_of_set());
         self.of_set
             .extend(of_set.map(|fault| fault.name().to_owned()));
+    }
+
+    /// Returns a table of the failed runs, with a line for each kind.
+    pub fn kinds_of_failure(&self) -> String {
+        let mut table = "  runs  smallest seed  kind of failure".to_owned();
+        for kind in by_frequency(&self.failures) {
+            let _ = write!(table, "\n{:>6}  {:<14} {}", kind.runs, kind.seed, kind.text);
+            let others: Vec<String> = kind.others.iter().map(u64::to_string).collect();
+            if !others.is_empty() {
+                let _ = write!(table, " (also {})", others.join(", "));
+            }
+        }
+        table
     }
 
     /// Returns the number of runs.

@@ -11,6 +11,7 @@
 
 mod event;
 mod open_runs;
+mod seed_list;
 mod seeds;
 mod strength;
 
@@ -20,6 +21,7 @@ use std::sync::Mutex;
 use glomer_engine::faults::plan::Plan;
 
 pub use self::event::{Emit, Event, Listener};
+pub use self::seed_list::Seeds;
 pub use self::seeds::{Inputs, Threads};
 pub use self::strength::Strength;
 use crate::case::Case;

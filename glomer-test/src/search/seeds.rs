@@ -106,6 +106,21 @@ impl<'a> Search<'a> {
             .transpose()
     }
 
+    /// Adds the runs at these indices to the summary, and neither shrinks nor explains those that fail.
+    ///
+    /// # Errors
+    /// If an input is wrong, or a run cannot take place.
+    pub(crate) fn count_failures(
+        &mut self,
+        indices: impl Iterator<Item = u64> + Send,
+        inputs: &Inputs<'_>,
+    ) -> io::Result<()> {
+        self.ends_with = &|_| false;
+        self.shown_per_kind = 0;
+        self.lab.shrink_limit = None;
+        self.run(indices, inputs, &mut |_| Ok(())).map(drop)
+    }
+
     /// Treats a run that the caller has made as the only run of the search.
     ///
     /// # Errors

@@ -8,7 +8,7 @@ use std::time::Duration;
 use glomer_checkers_core::checker::ConsistencyModel;
 use glomer_engine::faults::schedule::{Schedule, TestCheck};
 use glomer_engine::faults::{Faults, LinkKind};
-use glomer_engine::internal::AnyWorkload;
+use glomer_engine::internal::{AnyWorkload, Spared};
 use glomer_engine::workloads::{Topology, Workload};
 use glomer_runtime::sim::{CheckedState, Delivery, Invariant, Latency, Turn};
 
@@ -16,7 +16,7 @@ use super::Test;
 use super::Tested;
 use crate::case::rules::{Role, Rules};
 use crate::case::{
-    Case, ClockKind, Concurrency, DeliveryOrder, LatencyDist, NemesisTiming, numbered_nodes,
+    Case, ClockKind, Concurrency, DeliveryOrder, LatencyDist, NemesisTargets, NemesisTiming, numbered_nodes,
 };
 use crate::inquiry::limits::USUAL_LIMIT;
 
@@ -39,6 +39,7 @@ impl Test {
             defaults: Case::default(),
             optional_cases: Vec::new(),
             seeds: None,
+            keeps_going: false,
             schedule_file: None,
             shrink_limit: USUAL_LIMIT,
             checks: Vec::new(),
@@ -232,6 +233,38 @@ impl Test {
         self
     }
 
+    /// Sets how many nodes a fault such as [`Kill`](crate::faults::Kill) targets at once. Default: a minority in most
+    /// seeds, and any number in the others.
+    pub fn nemesis_targets(mut self, targets: NemesisTargets) -> Test {
+        self.case.nemesis_targets = Some(targets);
+        self
+    }
+
+    /// Keeps all faults of nodes away from a node that the design trusts, such as a master. No fault kills, pauses or
+    /// wipes that node, or affects its clock or its disk, and [failover](Test::require_failover) does not cut it off.
+    /// Faults of the network still affect its messages.
+    ///
+    /// The run panics if the node does not exist, or if the test has no such fault.
+    pub fn spare(self, node: &str) -> Test {
+        self.add_spared(None, node)
+    }
+
+    /// Keeps one fault away from a node: `spare_from("wipe", "n0")`. The fault has its
+    /// [name](crate::faults::Fault::name), and `"failover"` stands for [`require_failover`](Test::require_failover).
+    ///
+    /// The run panics if the node does not exist, or if the test has no fault of nodes with this name.
+    pub fn spare_from(self, fault: &str, node: &str) -> Test {
+        self.add_spared(Some(fault), node)
+    }
+
+    fn add_spared(mut self, fault: Option<&str>, node: &str) -> Test {
+        self.case.spare.get_or_insert_default().push(Spared {
+            fault: fault.map(str::to_owned),
+            node: node.to_owned(),
+        });
+        self
+    }
+
     /// Sets the probability that a message between nodes gets lost: during the whole run, or during
     /// [`Loss`](crate::faults::Loss) if the test has that fault.
     pub fn p_loss(mut self, p: f64) -> Test {
@@ -355,10 +388,23 @@ impl Test {
 
 /// # Seeds, shrinking and replays
 impl Test {
-    /// Sets the seeds, in ascending order. The environment variable `GLOMER_SEED` selects a single
-    /// one. Default: 0 to 99.
+    /// Sets the seeds, in ascending order. Default: 0 to 99.
+    ///
+    /// The environment variable `GLOMER_SEED` selects a single seed. Unless the test is a replay or exhaustive,
+    /// `GLOMER_SEEDS` replaces its seeds, with a range such as `1000..5000` or with `random`. `GLOMER_SEARCH_TIME=10m`
+    /// lets it search for that long.
     pub fn seeds(mut self, seeds: impl IntoIterator<Item = u64>) -> Test {
         self.seeds = Some(seeds.into_iter().collect());
+        self
+    }
+
+    /// Runs all seeds, even after a failure, and then says how many runs failed, by kind. That rate shows whether a
+    /// change has made a bug rarer. Only the first failure is shrunk and explained.
+    ///
+    /// The environment variable `GLOMER_KEEP_GOING=1` has the same effect.
+    #[doc(alias = "no_fail_fast")]
+    pub fn keep_going(mut self) -> Test {
+        self.keeps_going = true;
         self
     }
 
@@ -367,6 +413,13 @@ impl Test {
     /// [`nemesis_interval`](Test::nemesis_interval) become upper limits.
     pub fn swarm(mut self) -> Test {
         self.case.swarm = true;
+        self
+    }
+
+    /// Sets the smallest number of nodes that a [`swarm`](Test::swarm) draws. Default: 1, or 3 if the test requires
+    /// failover.
+    pub fn min_nodes(mut self, count: usize) -> Test {
+        self.case.min_nodes = Some(count.max(1));
         self
     }
 
@@ -384,7 +437,8 @@ impl Test {
     /// Keeps a failure as a test. Replays the `schedule.json` of its run, and then variants of that run.
     ///
     /// A single replay is brittle: any edit of a node may shift its timers, and so hide the bug. A variant has
-    /// the same operations and faults with another seed, and may stretch all times or move a crash.
+    /// the same operations and faults with another seed, and may stretch all times or move a crash. If the file has a
+    /// smallest run, every second variant is a whole run instead, with new operations and faults under its settings.
     /// Default: 200 runs; [`seeds`](Test::seeds) chooses other variants.
     ///
     /// While the test fails, it also says how many variants fail, which takes up to 10 s. If hardly any do, a later

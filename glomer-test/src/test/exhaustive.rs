@@ -26,7 +26,6 @@ use glomer_engine::faults::{ChangedFate, Effect, Fault, Kill, MessageChange};
 use glomer_engine::internal::engine::journal::EventKind;
 use glomer_runtime::sim::Latency;
 
-use super::nodes::cores;
 use super::status::Status;
 use super::{Test, Tests};
 use crate::case::rules::Role;
@@ -143,6 +142,9 @@ impl Test {
             warnings
                 .push("`swarm` has no effect with `exhaustive`, which draws nothing".to_owned());
         }
+        if self.keeps_going {
+            warnings.push("`keep_going` has no effect with `exhaustive`, which ends at its first failure".to_owned());
+        }
         if let Some([first, _, ..]) = self.seeds.as_deref() {
             warnings.push(format!(
                 "`exhaustive` uses only the first of the `seeds`, {first}; run the test once for each seed"
@@ -182,7 +184,8 @@ impl Test {
         }));
         let requests = first.schedule().expect("the first run has no faults");
         let summary = Summary::allowing_unreached(&self.optional_cases);
-        let search = Search::new(lab, Threads::New(cores()), summary);
+        let threads = Threads::New(lab.threads);
+        let search = Search::new(lab, threads, summary);
         let mut level = vec![Vec::<Deviation>::new()];
         let mut last = None;
         for left in (0..=deviations).rev() {
@@ -267,9 +270,13 @@ fn deviations_after(trial: &Trial, last: Option<&Deviation>) -> Vec<Deviation> {
         add(time + CRASH_AFTER, DeviationKind::Crash(node.to_owned()));
     }
     let is_next = |next: &Deviation| last.is_none_or(|last| next.follows(last));
+    let is_spared = |deviation: &Deviation| match &deviation.kind {
+        DeviationKind::Crash(name) => (0..nodes.len()).any(|node| nodes[node] == *name && trial.plan.spares(Kill.name(), node)),
+        DeviationKind::Message(..) => false,
+    };
     let deviations = deviations.into_iter().filter(is_next);
     deviations
-        .filter(|deviation| deviation.time < *time_limit)
+        .filter(|deviation| deviation.time < *time_limit && !is_spared(deviation))
         .collect()
 }
 

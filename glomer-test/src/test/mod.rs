@@ -14,6 +14,7 @@ mod status;
 mod stored_cluster;
 pub(crate) mod stored_run;
 mod tested;
+mod variables;
 
 use std::fmt;
 use std::path::PathBuf;
@@ -89,6 +90,7 @@ pub struct Test {
     /// The cases of `sometimes` that no run has to reach.
     optional_cases: Vec<String>,
     seeds: Option<Vec<u64>>,
+    keeps_going: bool,
     /// The file of the case's schedule.
     schedule_file: Option<PathBuf>,
     /// The shrinking budget, as a time that is converted to node turns.

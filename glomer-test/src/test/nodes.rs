@@ -1,8 +1,7 @@
 //! Runs the nodes of a test in this process.
 
-use std::num::NonZero;
 use std::time::{Duration, Instant};
-use std::{env, io, thread};
+use std::io;
 
 use glomer_engine::faults::MessageChange;
 use glomer_engine::faults::plan::Plan;
@@ -14,7 +13,7 @@ use glomer_runtime::sim::{Program, catch_failure};
 
 use super::paths::path_for_test;
 use super::status::Status;
-use super::{Test, Tested};
+use super::{Test, Tested, variables};
 use crate::case::Case;
 use crate::checks::FailedCheck;
 use crate::checks::finding::Finding;
@@ -24,9 +23,6 @@ use crate::inquiry::{Detail, Hosting, Inquiry, Lab, Nodes, Purpose};
 use crate::judge::Trial;
 use crate::judge::recording::{Logs, Recording};
 use crate::report::Report;
-
-/// Environment variable that turns the shrinking of failed runs off.
-const SHRINK_VARIABLE: &str = "GLOMER_SHRINK";
 
 /// Folder of the smallest runs of earlier tests, beside the programs that Cargo built.
 const CACHE: &str = "glomer-smallest";
@@ -122,6 +118,7 @@ impl InProcess<'_> {
     pub(super) fn lab<'a>(
         &'a self,
         case: &Case,
+        threads: usize,
         check: &'a (dyn Fn(Trial) -> Trial + Sync),
     ) -> Lab<'a> {
         let test = self.test;
@@ -131,7 +128,7 @@ impl InProcess<'_> {
             changes_messages: !self.changes.is_empty(),
             given: is_drawn.then(|| case.clone()),
             shrink_limit: test.shrinking(),
-            threads: cores(),
+            threads,
             cache: path_for_test(CACHE).map(|file| {
                 let mut file = file.into_os_string();
                 file.push(format!(".{}.json", test.workload));
@@ -145,11 +142,7 @@ impl InProcess<'_> {
 impl Test {
     /// Returns the limit of shrinking, unless that is turned off.
     fn shrinking(&self) -> Option<Duration> {
-        let is_off = matches!(
-            env::var(SHRINK_VARIABLE).as_deref(),
-            Ok("0" | "false" | "no" | "off")
-        );
-        (!is_off && !self.shrink_limit.is_zero()).then_some(self.shrink_limit)
+        (variables::shrinks() && !self.shrink_limit.is_zero()).then_some(self.shrink_limit)
     }
 
     /// Applies the checks of [`Test::judge`], which see the run with the verdict of all other checks.
@@ -194,8 +187,4 @@ fn failed_check(run: &Run) -> Option<TestCheck> {
     }
     let always = run.violation.as_ref().map(|_| TestCheck::Always);
     always.or(run.unsettled.as_ref().map(|_| TestCheck::Eventually))
-}
-
-pub(super) fn cores() -> usize {
-    thread::available_parallelism().map_or(1, NonZero::get)
 }

@@ -51,6 +51,8 @@ pub struct Tests {
     pub(super) recipe: Recipe,
     /// How many variants fail, if this is a regression test that fails.
     pub(super) strength: Option<Strength>,
+    /// Whether the test has run all its seeds, even after a failure.
+    pub(super) has_kept_going: bool,
     pub(super) refused: Option<Box<Tested>>,
     /// The result of shrinking, if the test tried it.
     pub(super) shrunk: Option<Box<Smallest<Tested>>>,
@@ -99,8 +101,8 @@ impl Tests {
             .collect()
     }
 
-    /// Returns the number of runs with this verdict. Some runs after the first one that is not
-    /// valid may be missing.
+    /// Returns the number of runs with this verdict. Unless the test [keeps going](super::Test::keep_going),
+    /// runs after the first failure may be missing.
     pub fn count(&self, validity: Validity) -> usize {
         self.is_read.store(true, Relaxed);
         self.summary.count(validity)
@@ -278,6 +280,9 @@ impl Tests {
             let hint =
                 "If a run only shows too little, let the checker return `Verdict::inconclusive`.";
             hints.push(hint);
+        }
+        if self.has_kept_going && !self.summary.failures.is_empty() {
+            hints.push(format!("\n{self}\n{}", self.summary.kinds_of_failure()));
         }
         hints
     }

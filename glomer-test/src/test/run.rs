@@ -3,22 +3,22 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use glomer_engine::faults::Effect;
-use glomer_engine::faults::MessageChange;
+use glomer_engine::faults::{Effect, Kill, MessageChange};
 use glomer_engine::faults::schedule::Schedule;
 use glomer_runtime::Init;
 use glomer_runtime::internal::chosen_seed;
 use glomer_runtime::sim::{Latency, Program};
 
 use super::keep::{Recipe, StateType};
-use super::nodes::{InProcess, NewPrograms, cores};
+use super::nodes::{InProcess, NewPrograms};
 use super::status::Status;
+use super::variables::Variables;
 use super::{Test, Tests};
 use crate::case::{Case, DeliveryOrder, NEIGHBOURS, Style, numbered_nodes};
 use crate::inquiry::Lab;
 use crate::report::Report;
 use crate::report::summary::Summary;
-use crate::search::{Inputs, Investigation, Search, Threads};
+use crate::search::{Inputs, Investigation, Search, Seeds, Threads};
 
 /// Default number of runs of a search.
 const SEEDS: u64 = 100;
@@ -64,6 +64,7 @@ impl Test {
 
     #[track_caller]
     fn run_all<'a>(&'a self, programs: NewPrograms<'a>) -> Result<Tests, String> {
+        let variables = Variables::read();
         let (mut case, of_schedule) = self.whole_case()?;
         if case.rules.tries_neighbours && self.deviations.is_some() {
             return Err(
@@ -72,7 +73,11 @@ impl Test {
             );
         }
         let plan = case.plan(&self.workload, 0)?;
-        self.case.check_effects(&plan, Style::Calls)?;
+        let mut injected = plan.clone();
+        if self.deviations.is_some() {
+            injected.faults = Kill.into();
+        }
+        self.case.check_effects(&injected, Style::Calls)?;
         // A simulated disk drops unsynced writes without the tracer.
         let mut faults = plan.faults.iter();
         if let Some(fault) = faults.find(|fault| fault.needs_tracer() && !fault.drops_unsynced()) {
@@ -92,24 +97,27 @@ impl Test {
                     .fold(Schedule::clone(schedule), Schedule::with_message),
             );
         }
-        let seeds = self.all_seeds();
         let nodes = InProcess {
             test: self,
             programs,
             changes,
             status: Status::new(),
         };
+        let seeds = self.seeds_to_run(&variables, &nodes.status, &mut warnings);
         let check = |trial| self.apply_checks(trial);
-        let lab = nodes.lab(&case, &check);
+        let lab = nodes.lab(&case, variables.threads, &check);
         let mut tests = match self.deviations {
             Some(deviations) => self.explore(
                 lab,
                 &nodes.status,
                 case,
-                seeds.first().copied().unwrap_or(0),
+                seeds.at(0),
                 deviations,
             )?,
-            None => self.search(lab, &nodes.status, &case, seeds)?,
+            None => {
+                let keeps_going = self.keeps_going || variables.keeps_going;
+                self.search(lab, &nodes.status, &case, &seeds, keeps_going)?
+            }
         };
         tests.warnings.splice(0..0, warnings);
         tests.is_single_replay = self.schedule_file.is_some()
@@ -120,7 +128,32 @@ impl Test {
         Ok(tests)
     }
 
-    fn all_seeds(&self) -> Vec<u64> {
+    /// Returns the test's own seeds, or those that the environment asks for.
+    fn seeds_to_run(&self, variables: &Variables, status: &Status, warnings: &mut Vec<String>) -> Seeds {
+        let mut listed = self.own_seeds();
+        let obstacle = if self.deviations.is_some() {
+            "an exhaustive test"
+        } else if let Some(chosen) = chosen_seed() {
+            listed.retain(|seed| *seed != chosen);
+            listed.insert(0, chosen);
+            "the run of GLOMER_SEED"
+        } else if self.case.schedule.is_some() {
+            "the replay of a schedule"
+        } else {
+            let seeds = variables.seeds(listed);
+            if variables.of_seeds().next().is_some() {
+                status.print_now(&format!("searching from seed {}", seeds.at(0)));
+            }
+            return seeds;
+        };
+        warnings.extend(variables.of_seeds().map(|name| format!("{name} has no effect on {obstacle}")));
+        Seeds {
+            listed,
+            ..Seeds::default()
+        }
+    }
+
+    fn own_seeds(&self) -> Vec<u64> {
         let given = self.seeds.clone();
         match &self.case.schedule {
             None => given.unwrap_or_else(|| (0..SEEDS).collect()),
@@ -179,26 +212,29 @@ impl Test {
         Ok((case, warnings))
     }
 
-    /// Runs seeds until one fails.
+    /// Runs seeds until one fails. If the test keeps going, it then counts the failures of the other seeds.
     #[track_caller]
     fn search(
         &self,
         lab: Lab<'_>,
         status: &Status,
         case: &Case,
-        seeds: Vec<u64>,
+        seeds: &Seeds,
+        keeps_going: bool,
     ) -> Result<Tests, String> {
         let chosen = chosen_seed();
-        let others = seeds.into_iter().filter(|seed| Some(*seed) != chosen);
-        let seeds: Vec<u64> = chosen.into_iter().chain(others).collect();
-        let search = match chosen {
+        let keeps_going = keeps_going && chosen.is_none();
+        let mut search = match chosen {
             Some(_) => Search::new(lab, Threads::This, Summary::partial()),
             None => {
                 let summary = Summary::allowing_unreached(&self.optional_cases)
                     .drawing(&case.nemesis.clone().unwrap_or_default());
+                let threads = Threads::New(lab.threads);
                 Search {
-                    repeats_first: seeds.len() > 1,
-                    ..Search::new(lab, Threads::New(cores()), summary)
+                    repeats_first: seeds.total() != Some(1),
+                    // Runs beyond the first failure would otherwise count twice.
+                    is_ordered: keeps_going,
+                    ..Search::new(lab, threads, summary)
                 }
             }
         };
@@ -207,22 +243,27 @@ impl Test {
         let continues = |index: &u64| {
             chosen.is_none() || *index == 0 || search.summary().tally.shortfall().is_some()
         };
-        let indices = (0..seeds.len() as u64).take_while(continues);
-        let inputs = |index: u64| case.of_seed(&self.workload, seeds[index as usize]);
-        let last = search.run(indices, &inputs, &mut |event| {
+        let indices = seeds.in_time();
+        let inputs = |index: u64| case.of_seed(&self.workload, seeds.at(index));
+        let last = search.run(indices.clone().take_while(continues), &inputs, &mut |event| {
             status.show(&event);
             Ok(())
         });
         let last = last.map_err(|error| error.to_string())?;
-        let strength = match chosen {
-            Some(_) => None,
-            None => search
-                .strength(case, last.as_ref(), 0..seeds.len() as u64, &inputs)
-                .map_err(|error| error.to_string())?,
-        };
+
+        let mut strength = None;
+        if keeps_going && let Some(last) = &last {
+            let later = indices.skip_while(|index| *index <= last.index);
+            search.count_failures(later, &inputs).map_err(|error| error.to_string())?;
+        } else if chosen.is_none() {
+            strength = search
+                .strength(case, last.as_ref(), seeds.indices(), &inputs)
+                .map_err(|error| error.to_string())?;
+        }
 
         let mut tests = self.conclude(search, last, &|seed| case.of_seed(&self.workload, seed))?;
         tests.strength = strength;
+        tests.has_kept_going = keeps_going;
         if let Some(seed) = chosen
             && tests.summary.total() > 1
         {
@@ -279,6 +320,7 @@ impl Test {
             is_single_replay: false,
             recipe: Recipe::new(self),
             strength: None,
+            has_kept_going: false,
             refused: None,
             shrunk: None,
             is_read: false.into(),

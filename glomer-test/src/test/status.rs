@@ -67,7 +67,7 @@ impl Status {
     }
 
     /// `cargo test` holds back the output of `eprintln!` until the test has ended.
-    fn print_now(&self, text: &str) {
+    pub(super) fn print_now(&self, text: &str) {
         let line = format!("{}: {}\n", self.test, printable(text));
         let _ = io::stderr().write_all(line.as_bytes());
     }

@@ -70,14 +70,14 @@ impl Load {
         self.scheduled.is_some()
     }
 
-    /// Returns when a planned time comes, or `None` while a replay waits for a write in flight.
-    pub(crate) fn when(&self, at: Duration) -> Option<Duration> {
+    /// Returns when a planned time comes. In a replay, the end of a write may make that earlier.
+    pub(crate) fn when(&self, at: Duration) -> Duration {
         self.clock.when(at)
     }
 
     /// Returns the duration of the phase, if it is over. The triggers of a replay may move its end.
     pub(crate) fn end(&self, now: Duration) -> Option<Duration> {
-        self.when(self.time_limit).filter(|end| *end <= now)
+        Some(self.when(self.time_limit)).filter(|end| *end <= now)
     }
 
     /// Returns when the next operation starts, or the phase ends.
@@ -87,7 +87,7 @@ impl Load {
             None => self.next_scheduled(threads).map(|(at, _)| at),
         };
         let read = self.reads.front().map(|read| read.due);
-        let events = [self.when(self.time_limit), op, read];
+        let events = [Some(self.when(self.time_limit)), op, read];
         events.into_iter().flatten().min()
     }
 
@@ -141,7 +141,7 @@ impl Load {
     fn next_scheduled(&self, threads: &Threads) -> Option<(Duration, usize)> {
         let queues = self.scheduled.as_ref()?.iter().enumerate();
         let free = queues.filter(|(thread, _)| threads.is_free(*thread));
-        free.filter_map(|(thread, queue)| Some((self.when(queue.front()?.0)?, thread)))
+        free.filter_map(|(thread, queue)| Some((self.when(queue.front()?.0), thread)))
             .min()
     }
 

@@ -10,6 +10,10 @@ use std::time::Duration;
 
 use crate::faults::schedule::Schedule;
 
+/// Maximum time for which a replay waits beyond a recorded acknowledgement: the usual timeout of clients. The fault in
+/// force may be what blocks the write, and a client that retries would then wait for as long as that fault lasts.
+const MAX_WAIT: Duration = Duration::from_secs(5);
+
 /// All times are measured from the start of the load phase.
 #[derive(Debug, Default)]
 pub(super) struct ReplayClock {
@@ -34,10 +38,10 @@ impl ReplayClock {
         }
     }
 
-    /// Returns when a time of the schedule comes, or `None` while that depends on a write in flight.
-    pub(super) fn when(&self, at: Duration) -> Option<Duration> {
+    /// Returns when a time of the schedule comes. While that depends on a write in flight, returns the latest moment.
+    pub(super) fn when(&self, at: Duration) -> Duration {
         let waits = !self.writers.is_empty() && self.triggers[0].end < at;
-        (!waits).then(|| self.moved(at))
+        self.moved(at) + if waits { MAX_WAIT } else { Duration::ZERO }
     }
 
     fn moved(&self, at: Duration) -> Duration {
@@ -48,6 +52,7 @@ impl ReplayClock {
     }
 
     pub(super) fn begin_write(&mut self, thread: usize, now: Duration) {
+        self.end_long_wait(now);
         while let Some(trigger) = self.triggers.front() {
             if self.writers.is_empty() && self.moved(trigger.end) < now {
                 self.triggers.pop_front();
@@ -67,18 +72,32 @@ impl ReplayClock {
         now: Duration,
         is_acknowledged: bool,
     ) -> bool {
+        self.end_long_wait(now);
         let Some(index) = self.writers.iter().position(|writer| *writer == thread) else {
             return false;
         };
         self.writers.swap_remove(index);
-        let end = self.triggers[0].end;
-        let has_waited_in_vain = self.writers.is_empty() && self.moved(end) < now;
+        let has_waited_in_vain = self.writers.is_empty() && self.moved(self.triggers[0].end) < now;
         if is_acknowledged || has_waited_in_vain {
-            self.triggers.pop_front();
-            self.writers.clear();
-            self.recorded = end;
-            self.actual = now;
+            self.pass_trigger(now);
         }
         is_acknowledged
+    }
+
+    fn end_long_wait(&mut self, now: Duration) {
+        if self.writers.is_empty() {
+            return;
+        }
+        let deadline = self.moved(self.triggers[0].end) + MAX_WAIT;
+        if deadline <= now {
+            self.pass_trigger(deadline);
+        }
+    }
+
+    fn pass_trigger(&mut self, now: Duration) {
+        self.recorded = self.triggers[0].end;
+        self.actual = now;
+        self.triggers.pop_front();
+        self.writers.clear();
     }
 }

@@ -10,7 +10,7 @@ use glomer_runtime::driver::NodeName;
 use serde::de::Error as _;
 use serde_json::value::RawValue;
 
-use super::Schedule;
+use super::{RunSize, Schedule};
 use crate::faults::Effect;
 use crate::faults::limits::{self, MAX_CLIENTS, MAX_NODES, MAX_SLOW};
 
@@ -177,6 +177,14 @@ impl Schedule {
     }
 
     pub(super) fn check_cluster(&self) -> Result<(), ScheduleError> {
+        self.run_size().check()?;
+        let original = self.shrunk_from.as_ref().map_or(Ok(()), RunSize::check);
+        original.map_err(|error| ScheduleError::new("shrunk-from", error.to_string()))
+    }
+}
+
+impl RunSize {
+    fn check(&self) -> Result<(), ScheduleError> {
         let nodes = self.nodes.len();
         if nodes == 0 {
             return Err(ScheduleError::new(

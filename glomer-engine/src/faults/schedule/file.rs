@@ -16,11 +16,11 @@ use serde_json::ser::Formatter;
 use super::check::ScheduleError;
 use super::effects::{NamedEffect, NodeIndices};
 use super::forms::{edn, integer, maybe_seconds, seconds};
-use super::{FinalCrash, Modes, Planned, PlannedFault, Schedule, TestCheck, migration};
+use super::{FinalCrash, Modes, Planned, PlannedFault, RunSize, Schedule, TestCheck, migration};
 use crate::faults::limits::MAX_FILE_BYTES;
 use crate::version;
 
-const VERSION: u64 = 14;
+const VERSION: u64 = 15;
 
 /// The oldest version that differs from the newest only by the keys that it lacks.
 const OLDEST_ALIKE: u64 = 13;
@@ -43,6 +43,8 @@ pub(super) struct ScheduleFile<'a> {
     pub(super) settings: BTreeMap<String, String>,
     #[serde(default, skip_serializing_if = "is_default")]
     pub(super) shrunk: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) shrunk_from: Option<RunSize>,
     #[serde(default, skip_serializing_if = "is_default")]
     pub(super) modes: Modes,
     #[serde(default, skip_serializing_if = "is_default")]
@@ -110,6 +112,7 @@ impl ScheduleFile<'_> {
             time_limit: schedule.time_limit,
             settings: schedule.settings.clone(),
             shrunk: schedule.is_shrunk,
+            shrunk_from: schedule.shrunk_from.clone(),
             modes: schedule.modes,
             choices: schedule.choices.clone(),
             message_changes: schedule
@@ -135,6 +138,7 @@ impl ScheduleFile<'_> {
             time_limit: self.time_limit,
             settings: self.settings,
             is_shrunk: self.shrunk,
+            shrunk_from: self.shrunk_from,
             modes: self.modes,
             operations: self.operations.into_owned(),
             triggers: self

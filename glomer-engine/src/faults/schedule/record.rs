@@ -21,6 +21,7 @@ impl Schedule {
             client_nodes: plan.setting.named_client_nodes.clone(),
             concurrency: plan.setting.concurrency,
             time_limit: plan.time_limit,
+            shrunk_from: followed.and_then(|schedule| schedule.shrunk_from.clone()),
             modes: Modes {
                 counts_file_calls: None,
                 ..plan.modes()

@@ -71,7 +71,11 @@ impl<'a> Replays<'a> {
             Err(not_shrunk) => return Ok(Err(not_shrunk)),
         };
 
+        let whole = &self.runner.whole.run.schedule;
+        let size = whole.shrunk_from.clone().unwrap_or_else(|| whole.run_size());
+        found.schedule.shrunk_from = Some(size.clone());
         let inquiry = &mut found.outcome;
+        inquiry.trial.run.schedule.shrunk_from = Some(size);
         inquiry.original_passes_maelstrom = self.passes_maelstrom;
         budget.begin_experiments(self.limits.experiments);
         experiments::run(inquiry, found.is_smallest, &mut budget);

@@ -8,6 +8,7 @@ use glomer_checkers::input::read_within;
 use glomer_checkers_core::checker::{Availability, ConsistencyModel};
 use glomer_engine::faults::schedule::Schedule;
 use glomer_engine::faults::{Faults, LinkKind, MessageChange};
+use glomer_engine::internal::Spared;
 use glomer_engine::internal::limits::{MAX_FILE_BYTES, MAX_NODES};
 use glomer_engine::workloads::Topology;
 use glomer_runtime::driver::{NodeName, NodeNameError};
@@ -133,6 +134,14 @@ pub struct CaseOptions {
     #[arg(long, value_name = "NODES", default_value = "any")]
     #[arg(help_heading = "Faults", hide_short_help = true)]
     pub nemesis_targets: Option<NemesisTargets>,
+
+    /// Nodes that faults leave alone, separated by commas: n0 for all faults, or wipe=n0 for one
+    ///
+    /// This holds for faults of nodes, such as kill, pause, wipe and skew, and for failover. Faults of the network
+    /// still affect the node's messages. May be repeated.
+    #[arg(long, value_name = "[FAULT=]NODE", value_delimiter = ',')]
+    #[arg(help_heading = "Faults", hide_short_help = true)]
+    pub spare: Vec<Spared>,
 
     /// When faults are active
     ///
@@ -296,6 +305,13 @@ pub struct CaseOptions {
     #[arg(help_heading = "Faults", hide_short_help = true)]
     pub recovery_time: Option<Duration>,
 
+    /// Smallest number of nodes that --swarm draws
+    ///
+    /// Default: 1, or 3 with --require-failover.
+    #[arg(long, value_name = "NUM", value_parser = forms::NODE_COUNT.read)]
+    #[arg(help_heading = "Seeds and searches", hide_short_help = true)]
+    pub min_nodes: Option<usize>,
+
     /// Value of an option that nodes ask for with cx.choose, in virtual time
     ///
     /// May be repeated. Default: in a search, the seed draws a value; otherwise, nodes get the
@@ -308,7 +324,7 @@ pub struct CaseOptions {
     ///
     /// The workload, the seed and all other settings default to their recorded values. Glomer never
     /// takes a program from the file. With --runs, Glomer also tries variants of the run: other
-    /// seeds, and stretched times.
+    /// seeds, stretched times, and for a smallest run, whole runs with its settings.
     #[arg(long, value_name = "FILE")]
     #[arg(help_heading = "Reproduce a run")]
     pub schedule: Option<PathBuf>,
@@ -403,6 +419,7 @@ impl CaseOptions {
             time_limit: self.time_limit.map(|seconds| duration(seconds as f64)),
             nemesis: (!self.nemesis.is_empty()).then(|| faults.cloned().collect()),
             node_count: self.node_count,
+            min_nodes: self.min_nodes,
             client_nodes: (!self.client_nodes.is_empty()).then(|| self.client_nodes.clone()),
             concurrency: self.concurrency,
             rate: self.rate,
@@ -414,6 +431,7 @@ impl CaseOptions {
             disk_latency: self.disk_latency,
             nemesis_interval: self.nemesis_interval,
             nemesis_targets: self.nemesis_targets,
+            spare: (!self.spare.is_empty()).then(|| self.spare.clone()),
             nemesis_timing: self.nemesis_timing,
             partition_services: self.partition_services,
             lose_replies: self.lose_replies,

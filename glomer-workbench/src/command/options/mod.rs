@@ -7,13 +7,13 @@ pub mod program;
 pub(super) mod workspace;
 
 use std::path::PathBuf;
+use std::time::Duration;
 
 use clap::builder::{PossibleValue, PossibleValuesParser};
 use clap::{Args, Command};
 use glomer_engine::internal::Workloads;
 use glomer_engine::internal::limits::MAX_JOBS;
-use glomer_test::internal::case::forms::positive;
-use glomer_test::internal::case::forms::positive_up_to;
+use glomer_test::internal::case::forms::{positive, positive_up_to, search_time};
 use glomer_test::internal::judge::Ending;
 
 pub(super) use self::case::DEFAULT_WORKLOAD;
@@ -112,6 +112,11 @@ pub struct Selection {
     #[arg(help_heading = "Seeds and searches")]
     pub until_failure: bool,
 
+    /// Start runs for this long, such as 90s, 10m or 2h, or until the number of --runs is reached
+    #[arg(long, value_name = "DURATION", value_parser = search_time)]
+    #[arg(help_heading = "Seeds and searches", hide_short_help = true)]
+    pub search_time: Option<Duration>,
+
     /// Let a search pass even if no run reaches this `sometimes` case
     ///
     /// May be repeated.
@@ -121,7 +126,7 @@ pub struct Selection {
 
     /// First run the seeds in this file, one per line
     ///
-    /// Without --runs and --until-failure, run only these seeds.
+    /// Without --runs, --until-failure and --search-time, run only these seeds.
     #[arg(long, value_name = "FILE")]
     #[arg(help_heading = "Seeds and searches", hide_short_help = true)]
     pub seeds: Option<PathBuf>,
@@ -137,7 +142,12 @@ pub struct Selection {
 impl Selection {
     /// Returns whether the options select a series of seeds, which may have a single one.
     pub(super) fn is_series(&self) -> bool {
-        self.runs.is_some() || self.until_failure || self.seeds.is_some()
+        self.runs.is_some() || self.is_open_ended() || self.seeds.is_some()
+    }
+
+    /// Returns whether something other than a number of runs ends the series.
+    pub(super) fn is_open_ended(&self) -> bool {
+        self.until_failure || self.search_time.is_some()
     }
 }
 

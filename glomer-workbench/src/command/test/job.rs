@@ -115,7 +115,7 @@ impl<'a> Job<'a> {
 
     /// Returns the lab of these nodes.
     pub(crate) fn lab(&self) -> Lab<'_> {
-        let shrinks = !self.output.no_shrink && !self.case.rules.is_shrunk;
+        let shrinks = !self.output.no_shrink;
         Lab {
             missed_targets: challenge::missed_targets,
             changes_messages: !self.case.what_if.is_empty(),
@@ -124,6 +124,7 @@ impl<'a> Job<'a> {
                 ..self.case.clone()
             }),
             shrink_limit: shrinks.then(|| Duration::from_secs(self.output.shrink_limit)),
+            shrinks_again: false,
             threads: self.output.threads(),
             interrupt: &self.interrupt,
             ..Lab::new(self)

@@ -26,7 +26,6 @@ use glomer_test::internal::case::{Case, DeliveryOrder, Style};
 use glomer_test::internal::stored::folder;
 
 use self::job::{Job, Logs};
-use self::seeds::Seeds;
 use crate::command::options::commas::MissingCommas;
 use crate::command::options::{DEFAULT_WORKLOAD, Ignored, TestOptions, program};
 use crate::command::stored::home;
@@ -198,6 +197,10 @@ fn prepare(options: &TestOptions, workloads: &Workloads) -> io::Result<(AnyWorkl
 pub(super) fn ignored_variables() -> impl Iterator<Item = String> {
     let of_tests = [
         ("GLOMER_SEED", "--seed"),
+        ("GLOMER_SEEDS", "--seed and --runs"),
+        ("GLOMER_SEARCH_TIME", "--search-time"),
+        ("GLOMER_JOBS", "--jobs"),
+        ("GLOMER_KEEP_GOING", "--runs"),
         ("GLOMER_WHAT_IF", "--what-if"),
         ("GLOMER_SHRINK", "--no-shrink"),
     ];
@@ -219,7 +222,7 @@ fn runs(
 ) -> io::Result<ExitCode> {
     let selection = &options.selection;
     let recorded = case.schedule.as_ref().map(|schedule| schedule.seed);
-    let seeds = Seeds::new(selection, recorded)?;
+    let seeds = seeds::selected(selection, recorded)?;
     if let Some(seed) = recorded
         && case.rules.tries_neighbours
         && !seeds.contains(seed)

@@ -71,7 +71,7 @@ impl Job<'_> {
         }
         let mut live_page = None;
         let logs = if let Logs::InStore(current) = &self.logs {
-            let dir = self.create_dir()?;
+            let dir = self.create_dir(case)?;
             progress.print(&fitted(format!(
                 "{} with seed {}, in {}",
                 self.workload,

@@ -92,7 +92,7 @@ impl<'a> Saver<'a> {
 impl Job<'_> {
     /// Creates the folder of a run. If the command replays a smallest run, copies its schedule:
     /// the path that the user gave may begin with `latest`, and must still lead to the schedule.
-    pub(super) fn create_dir(&self) -> io::Result<PathBuf> {
+    pub(super) fn create_dir(&self, case: &Case) -> io::Result<PathBuf> {
         if !self.is_stored {
             consent::remember(&self.case);
         }
@@ -102,8 +102,8 @@ impl Job<'_> {
             &ZonedDateTime::now(),
         )?;
         folder::mark_unfinished(dir.path())?;
-        if let Some(schedule) = self.case.schedule.as_ref()
-            && self.case.rules.is_shrunk
+        if let Some(schedule) = &self.case.schedule
+            && case.rules.is_shrunk
         {
             let small = RunDir::within(dir.path().join(SMALLEST))?;
             small.write_with(SCHEDULE, |file| schedule.write_json(true, file))?;
@@ -115,7 +115,7 @@ impl Job<'_> {
     pub(super) fn store(&self, report: &mut Report) -> io::Result<(PathBuf, Option<String>)> {
         let dir = match &self.logs {
             Logs::InStore(dir) => locked(dir).clone(),
-            Logs::Temporary(_) => self.create_dir()?,
+            Logs::Temporary(_) => self.create_dir(&report.case)?,
         };
         self.adopt_logs(report, &dir)?;
         let original = report.inquiry.trial.original.take();

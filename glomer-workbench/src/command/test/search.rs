@@ -11,12 +11,12 @@ use glomer_test::internal::judge::Ending;
 use glomer_test::internal::report::Report;
 use glomer_test::internal::report::blocks::Blocks;
 use glomer_test::internal::report::failed_operations::Failures;
-use glomer_test::internal::report::summary::{Repeated, Summary, by_frequency};
-use glomer_test::internal::search::{Event, Investigation, Search};
+use glomer_test::internal::report::summary::{Repeated, Summary};
+use glomer_test::internal::search::{Event, Investigation, Search, Seeds};
 
 use super::job::Job;
 use super::saving::Saver;
-use super::seeds::Seeds;
+use super::seeds::while_wanted;
 use crate::command::options::Selection;
 use crate::command::terminal::brief::Paint;
 use crate::command::terminal::layout::{fitted, fitted_blocks};
@@ -43,8 +43,7 @@ pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Re
     search.shown_per_kind = MAX_PER_KIND;
     let is_in_vain =
         |runs: &Summary| runs.total() >= RUNS_WITHOUT_SUCCESS && runs.tally.shortfall().is_some();
-    let indices = seeds
-        .while_wanted()
+    let indices = while_wanted(seeds)
         .take_while(|_| !selection.until_failure || !is_in_vain(&search.summary()));
     let mut printer = Printer {
         saver: Saver::new(job),
@@ -295,18 +294,7 @@ fn totals(summary: &Summary, took: Duration) -> Vec<String> {
         ));
     }
     if !summary.failures.is_empty() {
-        lines.push("\n  runs  smallest seed  kind of failure".to_owned());
-    }
-    for kind in by_frequency(&summary.failures) {
-        let others: Vec<String> = kind.others.iter().map(u64::to_string).collect();
-        let also = (!others.is_empty()).then(|| format!(" (also {})", others.join(", ")));
-        lines.push(format!(
-            "{:>6}  {:<14} {}{}",
-            kind.runs,
-            kind.seed,
-            kind.text,
-            also.unwrap_or_default()
-        ));
+        lines.push(format!("\n{}", summary.kinds_of_failure()));
     }
     lines
 }

@@ -6,12 +6,12 @@ use glomer_test::internal::case::NEIGHBOURS;
 use glomer_test::internal::judge::Ending;
 use glomer_test::internal::report::blocks::Blocks;
 use glomer_test::internal::report::summary::Summary;
-use glomer_test::internal::search::{Event, Investigation};
+use glomer_test::internal::search::{Event, Investigation, Seeds};
 
 use super::job::Job;
 use super::output::show;
 use super::saving::Saver;
-use super::seeds::Seeds;
+use super::seeds::while_wanted;
 use crate::command::options::Selection;
 use crate::command::terminal::brief::Paint;
 use crate::command::terminal::layout::{print_error, print_error_blocks};
@@ -33,7 +33,7 @@ pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Re
             || job.case.schedule.is_some(),
     };
     search.run(
-        seeds.while_wanted(),
+        while_wanted(seeds),
         &|index| job.input(seeds.at(index)),
         &mut |event| series.follow(event),
     )?;
