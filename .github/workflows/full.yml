@@ -57,7 +57,7 @@ jobs:
       - run: cargo check --locked --workspace --all-targets --features glomer-test/logs,glomer-test/seeded-hashes
       # This job installs no browser, so tests may be skipped.
       - run: CI=false cargo test-all --locked --no-fail-fast
-      - run: cargo glomer challenge all --clock virtual
+      - run: cargo glomer challenge all
       - uses: actions/upload-artifact@v7
         if: failure()
         with:

@@ -89,6 +89,6 @@ impl From<Error> for io::Error {
                 error.kind()
             }
         };
-        io::Error::new(kind, error.to_string())
+        io::Error::new(kind, error)
     }
 }

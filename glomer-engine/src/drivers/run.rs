@@ -50,6 +50,9 @@ pub struct Run {
     pub problem: Option<Problem>,
     /// Whether the run ended before the final phase of its workload was over.
     pub lacks_final_phase: bool,
+    /// Whether long results are truncated in the history, and no file has them whole.
+    #[doc(hidden)]
+    pub is_truncated: bool,
     /// Whether the run had real or virtual time.
     pub timing: Timing,
     /// Time from the start of the run until the first operation was due.
@@ -199,6 +202,8 @@ impl Run {
         warnings.extend(caught.map(|(node, panic)| format!("{node} {panic}")));
         let (mut schedule, load_entries) = engine.take_schedule();
         let lacks_final_phase = engine.lacks_final_phase();
+        let is_truncated =
+            engine.plan().experiment.truncates_history && engine.history_exceeds_memory();
         let epilogue = engine.take_epilogue();
         let run = engine.finish();
         // By now, the checker has released its copy of the operations.
@@ -208,6 +213,7 @@ impl Run {
             warnings,
             node_errors,
             lacks_final_phase,
+            is_truncated,
             timing,
             startup,
             hits,
@@ -315,6 +321,7 @@ impl Run {
             first_error: None,
             cases: BTreeMap::new(),
             choices: BTreeMap::new(),
+            is_truncated: false,
             unsettled: None,
             last_states: Vec::new(),
             doubts: Vec::new(),

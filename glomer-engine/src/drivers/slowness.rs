@@ -128,11 +128,11 @@ impl Window {
             (self.turns - idle) * FEW_TURNS < self.turns && self.idle_time * 2 > self.elapsed;
         let work = match engine.most_frequent()? {
             message if message.is_looping() => Work::Message(message),
+            // The start of nodes takes real time, but hardly any virtual time. To the tracer, that looks like a spin.
+            _ if self.is_of_start => return None,
             _ if !spinning.is_empty() => {
                 Work::Spinning(spinning.iter().copied().map(name).collect())
             }
-            // The start of nodes takes real time, but hardly any virtual time.
-            _ if self.is_of_start => return None,
             _ if is_idle => {
                 let max = self.idle_turns.iter().max()?;
                 let nodes = 0..self.idle_turns.len();

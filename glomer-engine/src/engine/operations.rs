@@ -389,14 +389,18 @@ impl Engine {
         op.index = self.next_index();
         op.time = self.history_time(now);
         self.history_bytes += bytes(&op.value);
-        if self.epilogue.cut.is_none() {
-            return self.history.0.push(op);
-        }
-        // No checker reads these entries, so they need no file.
-        if self.history_exceeds_memory() {
+        // No checker reads the entries of the epilogue, so they need no file.
+        let is_of_epilogue = self.epilogue.cut.is_some();
+        if self.history_exceeds_memory()
+            && (is_of_epilogue || self.plan.experiment.truncates_history)
+        {
             shorten(&mut op);
         }
-        self.epilogue.history.0.push(op);
+        if is_of_epilogue {
+            self.epilogue.history.0.push(op);
+        } else {
+            self.history.0.push(op);
+        }
     }
 }
 

@@ -46,7 +46,9 @@ impl Engine {
 
     /// Returns all nodes, except the spared ones, and one that alone serves clients. Without it, no probe could run.
     fn dispensable_nodes(&self) -> impl Iterator<Item = usize> {
-        (0..self.nodes.len()).filter(|node| self.cast.client_nodes() != [*node] && !self.plan.spares(FAILOVER, *node))
+        (0..self.nodes.len()).filter(|node| {
+            self.cast.client_nodes() != [*node] && !self.plan.spares(FAILOVER, *node)
+        })
     }
 
     /// Returns the number of the other nodes that serve clients.
@@ -108,17 +110,20 @@ impl Engine {
         }
         let plan = &self.plan;
         let mut faults = plan.faults.iter();
-        let may_kill_all = faults.any(|fault| fault.may_kill_all(plan) && !plan.spares_any(fault.name()));
+        let may_kill_all =
+            faults.any(|fault| fault.may_kill_all(plan) && !plan.spares_any(fault.name()));
         if !may_kill_all && !self.schedule.kills_all() {
             return None;
         }
-        Some(if plan.drops_unsynced() && !plan.spares_any(PowerLoss.name()) {
-            FinalCrash::PowerLoss
-        } else if self.is_virtual {
-            FinalCrash::Kill
-        } else {
-            FinalCrash::AfterTurn
-        })
+        Some(
+            if plan.drops_unsynced() && !plan.spares_any(PowerLoss.name()) {
+                FinalCrash::PowerLoss
+            } else if self.is_virtual {
+                FinalCrash::Kill
+            } else {
+                FinalCrash::AfterTurn
+            },
+        )
     }
 
     pub(super) fn kill_all(&mut self, now: Duration) {

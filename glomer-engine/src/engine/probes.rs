@@ -27,7 +27,14 @@ impl Engine {
         }
 
         let nodes = self.cast.client_nodes().len();
-        let mut probing = Probing::new(step, &self.plan, nodes, healed, self.workload.rereads());
+        let mut probing = Probing::new(
+            step,
+            &self.plan,
+            nodes,
+            healed,
+            self.workload.rereads(),
+            self.is_virtual,
+        );
 
         for thread in 0..self.nodes_with_clients() {
             let node = self.cast.node_index(thread);

@@ -1,9 +1,14 @@
 //! Partitions: which node drops the messages of which others, as in `jepsen.nemesis`.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
 
 use glomer_checkers_core::edn::Edn;
 use glomer_runtime::Rng;
+
+/// The cluster sizes whose rings are drawn link by link, as Jepsen does from six nodes on. That takes cubic time: 13 s
+/// for 1,000 nodes.
+const STOCHASTIC_RINGS: RangeInclusive<usize> = 6..=100;
 
 /// For each node, the nodes whose messages it drops. Nodes are numbers.
 pub type Grudge = BTreeMap<usize, BTreeSet<usize>>;
@@ -49,8 +54,10 @@ impl Split {
             Split::One => split(&order, 1),
             Split::MinorityThird => split(&order, minority_third(nodes)),
             Split::Majority => split(&order, nodes / 2),
-            Split::MajoritiesRing if nodes <= 5 => exact_ring(&order),
-            Split::MajoritiesRing => stochastic_ring(nodes, rng),
+            Split::MajoritiesRing if STOCHASTIC_RINGS.contains(&nodes) => {
+                stochastic_ring(nodes, rng)
+            }
+            Split::MajoritiesRing => exact_ring(&order),
         }
     }
 }

@@ -245,7 +245,9 @@ impl Plan {
             );
         }
         if self.setting.requires_failover && (0..nodes).all(|node| self.spares(FAILOVER, node)) {
-            return Err("failover would cut off no node, because all are spared; spare fewer".to_owned());
+            return Err(
+                "failover would cut off no node, because all are spared; spare fewer".to_owned(),
+            );
         }
         if self.setting.requires_every_node && !workload.has_probes(&self.setting) {
             return Err(format!(

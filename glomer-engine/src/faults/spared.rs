@@ -36,8 +36,9 @@ impl FromStr for Spared {
     fn from_str(text: &str) -> Result<Spared, String> {
         let (fault, node) = text.split_once('=').unzip();
         let node = node.unwrap_or(text).trim();
-        node.parse::<NodeName>()
-            .map_err(|error| format!("{error}; write n0, or a fault with its node, as in wipe=n0"))?;
+        node.parse::<NodeName>().map_err(|error| {
+            format!("{error}; write n0, or a fault with its node, as in wipe=n0")
+        })?;
         Ok(Spared {
             fault: fault.map(|fault| fault.trim().to_owned()),
             node: node.to_owned(),

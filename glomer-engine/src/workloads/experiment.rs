@@ -28,6 +28,8 @@ pub struct Experiment {
     pub max_work: Option<u64>,
     /// The load phase ends early once it has drawn this many operations.
     pub max_operations: Option<u64>,
+    /// Whether the history truncates long results once it exceeds its memory. The checker still gets them whole.
+    pub truncates_history: bool,
 }
 
 /// The markers that a replay sends, and when it looks for them. Times are in ns, on the scale of the history.

@@ -456,6 +456,9 @@ pub struct Setting {
     pub requires_every_node: bool,
     /// Whether the other nodes must also pass their probes while each node in turn is cut off.
     pub requires_failover: bool,
+    /// Whether each write must reach all nodes, even where the workload does not guarantee that.
+    #[doc(hidden)]
+    pub requires_replication: bool,
     /// Whether the run accepts any history, because only what the nodes report matters.
     #[doc(hidden)]
     pub skips_checker: bool,
@@ -494,6 +497,7 @@ impl Setting {
             requires_progress: false,
             requires_every_node: false,
             requires_failover: false,
+            requires_replication: false,
             skips_checker: false,
             init_timeout: Duration::from_secs(10),
             choices: BTreeMap::new(),

@@ -2,7 +2,7 @@
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
-use std::fmt::Debug;
+use std::fmt::{self, Debug};
 
 use serde::{Deserialize, Serialize};
 
@@ -52,6 +52,52 @@ impl Context {
         match chosen {
             Ok(index) => values.swap_remove(index),
             Err(error) => panic!("{error}"),
+        }
+    }
+
+    /// Returns whether to take a legal but rare path this time, such as an early election. Outside of a search,
+    /// returns `false`.
+    ///
+    /// Each seed turns a site off, or on for a share of its calls. The site is an [option](Context::choose) with the
+    /// values `off`, `1%`, `5%` and `25%`. So the schedule keeps it, shrinking tries to turn it off, and a smallest run
+    /// names only the sites that it needs.
+    ///
+    /// ```
+    /// use glomer_runtime::prelude::*;
+    ///
+    /// #[derive(Default)]
+    /// struct Log {
+    ///     entries: Vec<u64>,
+    /// }
+    ///
+    /// #[every("100ms")]
+    /// fn compact(log: &mut Log, cx: &Context) {
+    ///     if log.entries.len() > 10_000 || cx.buggify("early_snapshot") {
+    ///         log.entries.clear();
+    ///     }
+    /// }
+    /// # assert!(!Context::mock("n1", ["n1"]).buggify("early_snapshot"));
+    /// ```
+    ///
+    /// # Panics
+    ///
+    /// If the test or the schedule gives the site another value.
+    #[track_caller]
+    pub fn buggify(&self, site: &str) -> bool {
+        // Half of the seeds leave a site off. The shares suit sites in a frequent timer, and in a rare handler.
+        let Share(percent) = self.choose(site, [0, 0, 0, 1, 5, 25].map(Share));
+        percent > 0 && self.rng().below(100) < percent
+    }
+}
+
+/// The percentage of the calls in which a site of [`Context::buggify`] is true.
+struct Share(u64);
+
+impl Debug for Share {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.0 {
+            0 => f.write_str("off"),
+            percent => write!(f, "{percent}%"),
         }
     }
 }
@@ -118,7 +164,7 @@ impl Choices {
         let index = *found.as_ref().unwrap_or(&0);
         made.entry(name.to_owned()).or_insert_with(|| Chosen {
             value: values[index].clone(),
-            is_first: index == 0,
+            is_first: values[index] == values[0],
         });
         found
     }

@@ -8,7 +8,7 @@
 //! | `Hooks::begin_step`, `Hooks::begin_poll`, `Node::note_step` | around each call of a function, and each poll of a task |
 //! | the other `Hooks::note_*` | within a step: at each message, each event of an RPC, and an end other than a return |
 //!
-//! These calls only record. Of all hooks, only `Context::choose` changes what a node does.
+//! These calls only record. Of all hooks, only `Context::choose` and `Context::buggify` change what a node does.
 
 mod cases;
 mod choices;

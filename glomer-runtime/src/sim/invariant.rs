@@ -73,7 +73,10 @@ impl<S: CheckedState + ?Sized> Turn<'_, S> {
     pub fn clock(&self, node: &str) -> Duration {
         match self.host.names().iter().position(|name| name == node) {
             Some(index) => self.host.time_of(self.now, index),
-            None => panic!("the cluster has no node `{node}`; its nodes are {}", self.host.names().join(", ")),
+            None => panic!(
+                "the cluster has no node `{node}`; its nodes are {}",
+                self.host.names().join(", ")
+            ),
         }
     }
 

@@ -72,7 +72,12 @@ pub(super) const NAMES: Form<Vec<String>> = Form {
 
 pub(super) const SPARED: Form<Vec<Spared>> = Form {
     read: |text| text.split_terminator(',').map(parse).collect(),
-    text: |all| all.iter().map(Spared::to_string).collect::<Vec<_>>().join(","),
+    text: |all| {
+        all.iter()
+            .map(Spared::to_string)
+            .collect::<Vec<_>>()
+            .join(",")
+    },
 };
 
 pub(super) const MODELS: Form<Vec<ConsistencyModel>> = Form {

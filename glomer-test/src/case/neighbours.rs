@@ -100,7 +100,12 @@ impl Case {
             time_limit: Some(duration(seconds)),
             // A schedule omits `false`, while a new run may default to `true`.
             lose_replies: self.lose_replies.or(Some(false)),
-            choices: schedule.choices.clone().into_iter().chain(self.choices).collect(),
+            choices: schedule
+                .choices
+                .clone()
+                .into_iter()
+                .chain(self.choices)
+                .collect(),
             draws_choices: false,
             swarm: false,
             targets_of: None,

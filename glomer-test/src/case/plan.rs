@@ -55,6 +55,7 @@ impl Case {
         setting.calms_down = self.calms_down || self.eventually.is_some();
         setting.faults_share_time = self.faults().any(|fault| fault.is_of_set());
         setting.requires_progress = self.probes != Some(false) && !self.rules.is_lenient;
+        setting.requires_replication = self.rules.requires_replication;
         // No node stays available without its replies. A schedule has recorded this setting.
         setting.loses_replies = workload.is_custom()
             && self.has_loss()

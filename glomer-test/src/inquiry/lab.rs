@@ -70,6 +70,19 @@ impl<'a> Lab<'a> {
         let recording = self.nodes.run(&case, plan, purpose)?;
         let mut trial = self.judge(case, recording);
 
+        // Only a valid run may lack values. If the repetition passes, the nodes are not deterministic.
+        if trial.ending() != Ending::Valid {
+            trial.plan.experiment.truncates_history = false;
+            if trial.run.is_truncated {
+                let whole = self.run(trial.case.clone(), trial.plan.clone(), purpose)?;
+                return Ok(if whole.ending() < trial.ending() {
+                    trial
+                } else {
+                    whole
+                });
+            }
+        }
+
         let shortcuts = trial.run.epilogue.shortcuts;
         let has_delayed = shortcuts.delayed_idle_loops;
         let keeps_delay = has_delayed
@@ -142,6 +155,12 @@ impl<'a> Lab<'a> {
             && self.work(trial)
                 > Limits::within(USUAL_LIMIT, self.nodes.hosting(trial), 1).experiments;
         trial.can_run_again() && (!has_costly_loop || trial.case.schedule.is_some())
+    }
+
+    /// Returns the work of a run as the time that it takes on a usual machine, with nodes of this kind.
+    pub fn cost(&self, trial: &Trial) -> Duration {
+        let per_second = self.nodes.hosting(trial).work_per_second();
+        Duration::from_secs_f64(self.work(trial) as f64 / per_second as f64)
     }
 
     pub(crate) fn work(&self, trial: &Trial) -> u64 {

@@ -31,7 +31,7 @@ pub enum Hosting {
 
 impl Hosting {
     /// Returns the work that one second of the user's limit allows. Most nodes need more than a second for it.
-    fn work_per_second(self) -> u64 {
+    pub(super) fn work_per_second(self) -> u64 {
         match self {
             Hosting::InProcess => 1_000_000,
             Hosting::Processes => 100_000,

@@ -54,7 +54,10 @@ pub fn check(lab: &Lab<'_>, mut inquiry: Inquiry, wants_states: bool) -> Inquiry
         }
     };
 
-    if needs_states && second.took >= SLOW && lab.can_run_again(trial) && lab.limits(trial).is_some()
+    if needs_states
+        && second.took >= SLOW
+        && lab.can_run_again(trial)
+        && lab.limits(trial).is_some()
     {
         explain_slowness(lab, &mut inquiry, second.took);
     }

@@ -11,7 +11,7 @@ use crate::case::millis;
 use crate::checks::finding::{Finding, Kind};
 use crate::explanation::words::errors::errors_by_cause;
 use crate::inquiry::shrink::Smallest;
-use crate::judge::{Ending, Trial};
+use crate::judge::Ending;
 use crate::report::Report;
 use crate::report::blocks::{Block, Blocks};
 use crate::report::diagram::Diagram;
@@ -20,6 +20,8 @@ use crate::report::diagram::Diagram;
 const DIAGRAM_ROWS: usize = 20;
 /// Maximum number of characters of a line of *Why*, such as that of an assertion on two large values.
 const MAX_LINE: usize = 2_000;
+/// Maximum number of characters of the reason that precedes shrinking.
+const MAX_HEADLINE: usize = 200;
 /// Maximum number of figures of a checker that gives no reason.
 const MAX_FIGURES: usize = 12;
 
@@ -38,13 +40,22 @@ pub struct Layout<'a> {
     pub width: usize,
 }
 
-/// Says that a run has failed, and is being shrunk. Its reason would name other keys and nodes than the smallest run.
-pub fn announcement(trial: &Trial) -> String {
-    let verdict = match trial.ending() {
+/// Says why a run has failed, so that the user can begin to look while it shrinks.
+pub fn announcement(report: &Report) -> String {
+    let verdict = match report.ending() {
         Ending::Broken => "could not be completed".to_owned(),
-        _ => format!("is {}", trial.validity()),
+        _ => format!("is {}", report.validity()),
     };
-    format!("The run with seed {} {verdict}. Shrinking it.", trial.seed)
+    let reason = report.decisive_reason().map_or_else(
+        || report.main_failure(),
+        |reason| reason.headline().to_owned(),
+    );
+    let reason = shortened(reason.lines().next().unwrap_or_default(), MAX_HEADLINE);
+    format!(
+        "The run with seed {} {verdict}: {}. Shrinking it.",
+        report.seed,
+        reason.trim_end_matches(['.', ':'])
+    )
 }
 
 /// Returns the run that a failure shows: the smallest one, or else the whole one.

@@ -17,7 +17,7 @@ pub enum Event<'a> {
     /// A run has a new kind of failure.
     NewKind {
         /// The run.
-        trial: &'a Trial,
+        report: &'a Report,
         /// Whether the search will shrink it.
         shrinks: bool,
     },

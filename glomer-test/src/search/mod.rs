@@ -41,8 +41,8 @@ pub struct Search<'a> {
     pub threads: Threads,
     /// Returns whether the search ends with a run.
     pub ends_with: &'a (dyn Fn(&Trial) -> bool + Sync),
-    /// Returns whether the run with an index probably gets a page, so that it should record the states of its nodes.
-    pub expects_page: &'a (dyn Fn(u64) -> bool + Sync),
+    /// What each run records. A run that gets a page even if it is valid needs the states of its nodes.
+    pub detail: Detail,
     /// Whether valid runs, too, are handled in index order. The search then ignores the runs beyond the last one.
     pub is_ordered: bool,
     /// Whether the first run is repeated to check for determinism, even if it passes.
@@ -111,9 +111,6 @@ impl Search<'_> {
         // Only the first failure of each kind shrinks.
         let trial = &inquiry.trial;
         let shrinks = is_new && Replays::new(&inquiry, lab).is_some();
-        if is_new {
-            emit(Event::NewKind { trial, shrinks })?;
-        }
 
         // The user waits for the smallest run, so the whole one gets experiments only if they are cheap.
         let is_shown = (1..=self.shown_per_kind).contains(&of_its_kind) && !lab.is_interrupted();
@@ -132,6 +129,10 @@ impl Search<'_> {
             smallest: None,
         };
         self.summary().add(&run.report);
+        if is_new {
+            let report = &run.report;
+            emit(Event::NewKind { report, shrinks })?;
+        }
         emit(Event::Judged(&mut run))?;
 
         if shrinks {

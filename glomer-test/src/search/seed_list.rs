@@ -22,6 +22,11 @@ impl Seeds {
         Some(self.indices().end).filter(|total| *total < u64::MAX)
     }
 
+    /// Returns whether a number of runs or a time ends the search.
+    pub fn has_limit(&self) -> bool {
+        self.total().is_some() || self.time.is_some()
+    }
+
     /// Returns whether a run gets this seed. Without a limit, seeds before the first do not count.
     pub fn contains(&self, seed: u64) -> bool {
         let is_consecutive = match self.total() {

@@ -34,7 +34,7 @@ impl<'a> Search<'a> {
             lab,
             threads,
             ends_with: &Trial::has_failed,
-            expects_page: &|_| false,
+            detail: Detail::Checks,
             is_ordered: false,
             repeats_first: false,
             shown_per_kind: u64::MAX,
@@ -68,12 +68,7 @@ impl<'a> Search<'a> {
         let run = |thread: usize, index: u64| -> io::Result<Option<(u64, Inquiry)>> {
             let turn = open.guard(index);
             let input = inputs(index).map_err(io::Error::other)?;
-            let detail = if (self.expects_page)(index) {
-                Detail::States
-            } else {
-                Detail::Checks
-            };
-            let inquiry = self.lab.run_seed(input, thread, detail, &emit)?;
+            let inquiry = self.lab.run_seed(input, thread, self.detail, &emit)?;
             let trial = &inquiry.trial;
             if self.drops_interrupted(trial) {
                 return Ok(None);

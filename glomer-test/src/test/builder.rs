@@ -16,7 +16,8 @@ use super::Test;
 use super::Tested;
 use crate::case::rules::{Role, Rules};
 use crate::case::{
-    Case, ClockKind, Concurrency, DeliveryOrder, LatencyDist, NemesisTargets, NemesisTiming, numbered_nodes,
+    Case, ClockKind, Concurrency, DeliveryOrder, LatencyDist, NemesisTargets, NemesisTiming,
+    numbered_nodes,
 };
 use crate::inquiry::limits::USUAL_LIMIT;
 

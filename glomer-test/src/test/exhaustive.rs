@@ -143,7 +143,10 @@ impl Test {
                 .push("`swarm` has no effect with `exhaustive`, which draws nothing".to_owned());
         }
         if self.keeps_going {
-            warnings.push("`keep_going` has no effect with `exhaustive`, which ends at its first failure".to_owned());
+            warnings.push(
+                "`keep_going` has no effect with `exhaustive`, which ends at its first failure"
+                    .to_owned(),
+            );
         }
         if let Some([first, _, ..]) = self.seeds.as_deref() {
             warnings.push(format!(
@@ -271,7 +274,8 @@ fn deviations_after(trial: &Trial, last: Option<&Deviation>) -> Vec<Deviation> {
     }
     let is_next = |next: &Deviation| last.is_none_or(|last| next.follows(last));
     let is_spared = |deviation: &Deviation| match &deviation.kind {
-        DeviationKind::Crash(name) => (0..nodes.len()).any(|node| nodes[node] == *name && trial.plan.spares(Kill.name(), node)),
+        DeviationKind::Crash(name) => (0..nodes.len())
+            .any(|node| nodes[node] == *name && trial.plan.spares(Kill.name(), node)),
         DeviationKind::Message(..) => false,
     };
     let deviations = deviations.into_iter().filter(is_next);

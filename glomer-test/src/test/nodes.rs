@@ -1,7 +1,7 @@
 //! Runs the nodes of a test in this process.
 
-use std::time::{Duration, Instant};
 use std::io;
+use std::time::{Duration, Instant};
 
 use glomer_engine::faults::MessageChange;
 use glomer_engine::faults::plan::Plan;

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use glomer_engine::faults::{Effect, Kill, MessageChange};
 use glomer_engine::faults::schedule::Schedule;
+use glomer_engine::faults::{Effect, Kill, MessageChange};
 use glomer_runtime::Init;
 use glomer_runtime::internal::chosen_seed;
 use glomer_runtime::sim::{Latency, Program};
@@ -107,13 +107,7 @@ impl Test {
         let check = |trial| self.apply_checks(trial);
         let lab = nodes.lab(&case, variables.threads, &check);
         let mut tests = match self.deviations {
-            Some(deviations) => self.explore(
-                lab,
-                &nodes.status,
-                case,
-                seeds.at(0),
-                deviations,
-            )?,
+            Some(deviations) => self.explore(lab, &nodes.status, case, seeds.at(0), deviations)?,
             None => {
                 let keeps_going = self.keeps_going || variables.keeps_going;
                 self.search(lab, &nodes.status, &case, &seeds, keeps_going)?
@@ -129,7 +123,12 @@ impl Test {
     }
 
     /// Returns the test's own seeds, or those that the environment asks for.
-    fn seeds_to_run(&self, variables: &Variables, status: &Status, warnings: &mut Vec<String>) -> Seeds {
+    fn seeds_to_run(
+        &self,
+        variables: &Variables,
+        status: &Status,
+        warnings: &mut Vec<String>,
+    ) -> Seeds {
         let mut listed = self.own_seeds();
         let obstacle = if self.deviations.is_some() {
             "an exhaustive test"
@@ -146,7 +145,11 @@ impl Test {
             }
             return seeds;
         };
-        warnings.extend(variables.of_seeds().map(|name| format!("{name} has no effect on {obstacle}")));
+        warnings.extend(
+            variables
+                .of_seeds()
+                .map(|name| format!("{name} has no effect on {obstacle}")),
+        );
         Seeds {
             listed,
             ..Seeds::default()
@@ -244,17 +247,28 @@ impl Test {
             chosen.is_none() || *index == 0 || search.summary().tally.shortfall().is_some()
         };
         let indices = seeds.in_time();
-        let inputs = |index: u64| case.of_seed(&self.workload, seeds.at(index));
-        let last = search.run(indices.clone().take_while(continues), &inputs, &mut |event| {
-            status.show(&event);
-            Ok(())
-        });
+        let inputs = |index: u64| {
+            let (case, mut plan) = case.of_seed(&self.workload, seeds.at(index))?;
+            // Only `judge` sees the history of a valid run.
+            plan.experiment.truncates_history = self.checks.is_empty();
+            Ok((case, plan))
+        };
+        let last = search.run(
+            indices.clone().take_while(continues),
+            &inputs,
+            &mut |event| {
+                status.show(&event);
+                Ok(())
+            },
+        );
         let last = last.map_err(|error| error.to_string())?;
 
         let mut strength = None;
         if keeps_going && let Some(last) = &last {
             let later = indices.skip_while(|index| *index <= last.index);
-            search.count_failures(later, &inputs).map_err(|error| error.to_string())?;
+            search
+                .count_failures(later, &inputs)
+                .map_err(|error| error.to_string())?;
         } else if chosen.is_none() {
             strength = search
                 .strength(case, last.as_ref(), seeds.indices(), &inputs)

@@ -36,9 +36,9 @@ impl Status {
     pub(super) fn show(&self, event: &Event<'_>) {
         match event {
             Event::NewKind {
-                trial,
+                report,
                 shrinks: true,
-            } => self.print(&announcement(trial)),
+            } => self.print(&announcement(report)),
             Event::Shrinking(headway) => self.show_headway(*headway),
             _ => {}
         }

@@ -22,7 +22,7 @@ Examples:
   # Create a node, and run a Gossip Glomers challenge with it
   glomer new my-node --workload broadcast
   cd my-node
-  glomer challenge 3c --clock virtual
+  glomer challenge 3c
 
   # Search up to 100 seeds for a bug in any program, and shrink it
   glomer test -w broadcast --bin ./node --clock virtual \\

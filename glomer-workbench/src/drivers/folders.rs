@@ -24,11 +24,11 @@ pub(super) const WHOLE: Range<u64> = 0..u64::MAX;
 const OWNER_ACCESS: u32 = 0o700;
 
 /// A temporary folder that nodes may fill. A plain `TempDir` would leave their read-only folders behind.
-pub(crate) struct TempFolder(pub(crate) TempDir);
+pub(crate) struct TempFolder(TempDir);
 
 impl TempFolder {
-    pub(super) fn new() -> io::Result<TempFolder> {
-        TempDir::with_prefix("glomer-nodes-")
+    pub(crate) fn new() -> io::Result<TempFolder> {
+        TempDir::with_prefix(super::reaper::folder_prefix())
             .map(TempFolder)
             .map_err(|error| {
                 let text = format!(

@@ -2,18 +2,19 @@
 //!
 //! A shell reads the process groups of the nodes from a pipe, which closes when this process ends.
 //! The shell then kills these groups. On Linux, it also kills processes that have left their group:
-//! they have inherited a tag in their environment. Without `/bin/sh`, only the end of a run kills
-//! its nodes.
+//! they have inherited a tag in their environment. Last, it removes the temporary folders that have
+//! this tag in their names. Without `/bin/sh`, only the end of a run kills its nodes.
 
 use std::io::Write;
 use std::os::unix::process::CommandExt;
 use std::process::{ChildStdin, Command, Stdio};
 use std::sync::LazyLock;
+use std::{env, path};
 
 /// The environment variable with the tag.
 const TAG: &str = "GLOMER_PARENT";
 
-/// The script of the shell; `$1` is the tag. A process may start another before it is killed, so the
+/// The script of the shell; `$1` is the tag, and `$2` the temporary directory. A process may start another before it is killed, so the
 /// search repeats.
 const SCRIPT: &str = r#"
 trap '' HUP INT QUIT TERM
@@ -26,27 +27,30 @@ while read -r event group; do
     fi
 done
 for group in $alive; do kill -9 "$group"; done
-cd /proc || exit
 for _ in 1 2 3 4 5; do
-    tagged=$(grep -lsF "$1" [0-9]*/environ)
-    [ -n "$tagged" ] || exit
+    tagged=$(cd /proc && grep -lsF "GLOMER_PARENT=$1" [0-9]*/environ)
+    [ -n "$tagged" ] || break
     for file in $tagged; do kill -9 "${file%/environ}"; done
+done
+for folder in "$2/glomer-$1-"*; do
+    if [ -d "$folder" ] && [ ! -L "$folder" ]; then
+        chmod -R u+rwX "$folder"
+        rm -rf "$folder"
+    fi
 done
 "#;
 
-struct Reaper {
-    /// The value of [`TAG`], which no other process has.
-    tag: String,
-    input: Option<ChildStdin>,
-}
+/// The value of [`TAG`], which no other process has.
+static OWN_TAG: LazyLock<String> = LazyLock::new(|| {
+    let number = getrandom::u64().expect("the system has random numbers");
+    format!("{number:016x}")
+});
 
-static REAPER: LazyLock<Reaper> = LazyLock::new(|| {
-    let tag = format!(
-        "{:016x}",
-        getrandom::u64().expect("the system has random numbers")
-    );
+/// The input of the shell.
+static REAPER: LazyLock<Option<ChildStdin>> = LazyLock::new(|| {
     let shell = Command::new("/bin/sh")
-        .args(["-c", SCRIPT, "glomer-reaper", &format!("{TAG}={tag}")])
+        .args(["-c", SCRIPT, "glomer-reaper", &OWN_TAG])
+        .arg(path::absolute(env::temp_dir()).ok()?)
         .current_dir("/")
         .stdin(Stdio::piped())
         .stdout(Stdio::null())
@@ -54,13 +58,17 @@ static REAPER: LazyLock<Reaper> = LazyLock::new(|| {
         // A signal to the group of this process must not end the shell.
         .process_group(0)
         .spawn();
-    let input = shell.ok().and_then(|shell| shell.stdin);
-    Reaper { tag, input }
+    shell.ok()?.stdin
 });
+
+/// Returns how the name of a temporary folder must begin, so that the folder goes with the nodes.
+pub(super) fn folder_prefix() -> String {
+    format!("glomer-{}-", *OWN_TAG)
+}
 
 /// Tags the process of a command, and all processes that it starts.
 pub(super) fn tag(command: &mut Command) {
-    command.env(TAG, &REAPER.tag);
+    command.env(TAG, &*OWN_TAG);
 }
 
 /// Adds a process group to those that end with this process.
@@ -74,7 +82,7 @@ pub(super) fn unregister(group: u32) {
 }
 
 fn send(event: &str, group: u32) {
-    if let Some(mut input) = REAPER.input.as_ref() {
+    if let Some(mut input) = REAPER.as_ref() {
         // A single write keeps the lines of threads apart. It fails only if the shell was killed.
         let _ = input.write_all(format!("{event} {group}\n").as_bytes());
     }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::Process;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::clients::ClientNames;
 use super::text::{count, duration, printable, shorten};
@@ -32,7 +32,7 @@ struct View<'a> {
 }
 
 /// Returns the view of a value.
-pub(super) fn view(value: &Edn, clients: &ClientNames) -> Markup {
+pub(super) fn view(value: &Edn, clients: &ClientNames) -> Html {
     let whole = View {
         max_items: MAX_ITEMS,
         folded: FOLDED,
@@ -43,7 +43,7 @@ pub(super) fn view(value: &Edn, clients: &ClientNames) -> Markup {
 
 /// Returns the view of a value that shows a failure. Nothing is folded, and a list of evidence has
 /// only its first elements, each of them whole.
-pub(super) fn evidence(value: &Edn, clients: &ClientNames) -> Markup {
+pub(super) fn evidence(value: &Edn, clients: &ClientNames) -> Html {
     let sample = View {
         max_items: SAMPLES,
         folded: usize::MAX,
@@ -53,7 +53,7 @@ pub(super) fn evidence(value: &Edn, clients: &ClientNames) -> Markup {
 }
 
 /// Returns the view of a value that has lines of its own.
-fn block(value: &Edn, view: View<'_>) -> Markup {
+fn block(value: &Edn, view: View<'_>) -> Html {
     let (entries, elements): (&[(Edn, Edn)], &[Edn]) = match value {
         Edn::Map(entries) => (entries, &[]),
         Edn::List(elements) | Edn::Vector(elements) | Edn::Set(elements) => (&[], elements),
@@ -84,7 +84,7 @@ fn block(value: &Edn, view: View<'_>) -> Markup {
     }
 }
 
-fn entry(key: &Edn, value: &Edn, view: View<'_>) -> Markup {
+fn entry(key: &Edn, value: &Edn, view: View<'_>) -> Html {
     html! {
         li {
             @if fits(value) {
@@ -203,7 +203,7 @@ pub(super) fn operations(value: &Edn) -> BTreeSet<usize> {
     indices
 }
 
-fn inline(value: &Edn, view: View<'_>) -> Markup {
+fn inline(value: &Edn, view: View<'_>) -> Html {
     if let Some(op) = operation(value) {
         let client = match op.process.as_int().and_then(|id| u64::try_from(id).ok()) {
             Some(process) => view.clients.get(Process::Client(process)),
@@ -240,7 +240,7 @@ fn inline(value: &Edn, view: View<'_>) -> Markup {
     }
 }
 
-fn sequence(open: &str, elements: &[Edn], close: &str, view: View<'_>) -> Markup {
+fn sequence(open: &str, elements: &[Edn], close: &str, view: View<'_>) -> Html {
     html! {
         (open)
         @for (i, element) in elements.iter().enumerate() {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use glomer_engine::internal::period::FaultPeriod;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::operations::{Ended, Pair, functions, quantile};
 use super::plot::{Frame, Scale, line, line_symbol, points, seconds};
@@ -30,7 +30,7 @@ pub(super) fn svg(operations: &[Pair<'_>], faults: &[FaultPeriod], until: f64) -
     });
     let marks = Ended::ALL.map(|outcome| (outcome.name(), points(outcome, [(0.0, 0.0)])));
     let lines = QUANTILES.map(|(_, name)| (name, line_symbol(name)));
-    let legend: Vec<(&str, Markup)> = marks.into_iter().chain(lines).collect();
+    let legend: Vec<(&str, Html)> = marks.into_iter().chain(lines).collect();
     let frame = Frame {
         title: "latency (ms)",
         until,

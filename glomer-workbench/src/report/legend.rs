@@ -1,6 +1,6 @@
 //! The legends that say what the colours of a picture mean.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// The shape of a sample of a colour.
 #[derive(Clone, Copy)]
@@ -31,7 +31,7 @@ impl Swatch {
 }
 
 /// Returns a legend. Each entry has a shape, the class of its colour in `page.css`, and a meaning.
-pub(super) fn view(entries: &[(Swatch, &str, &str)]) -> Markup {
+pub(super) fn view(entries: &[(Swatch, &str, &str)]) -> Html {
     html! {
         ul.legend {
             @for (swatch, colour, meaning) in entries {

@@ -24,7 +24,7 @@ use std::path::Path;
 
 use glomer_test::internal::stored::folder;
 use glomer_test::internal::stored::page_input::PageWriter;
-use maud::{Markup, PreEscaped, html};
+use maud::{Html, html};
 
 pub use glomer_test::internal::stored::page_input::ReportInput;
 use glomer_test::internal::stored::save;
@@ -125,10 +125,10 @@ impl<'a> PageData<'a> {
     }
 
     /// Returns the elements with the data, whose ids have this prefix.
-    fn view(&self, prefix: &str) -> Markup {
+    fn view(&self, prefix: &str) -> Html {
         html! {
             (self.diagram.data(prefix))
-            script id={ (prefix) "scene" } type="application/json" { (PreEscaped(&self.scene)) }
+            script id={ (prefix) "scene" } type="application/json" { (Html::from_already_escaped(self.scene.clone())) }
         }
     }
 }

@@ -11,7 +11,7 @@ use glomer_engine::internal::engine::journal::EventKind;
 use glomer_engine::internal::period::FaultPeriod;
 use glomer_test::internal::report::diagram::words;
 use glomer_test::internal::stored::page_input::ReportInput;
-use maud::{Markup, PreEscaped, html};
+use maud::{Html, html};
 
 use super::clients::ClientNames;
 use super::edn_view;
@@ -43,7 +43,7 @@ pub(super) struct PageParts<'a> {
     pub(super) latency: &'a str,
     pub(super) rate: &'a str,
     /// The elements with the data for the scripts.
-    pub(super) data: &'a Markup,
+    pub(super) data: &'a Html,
     pub(super) opening: &'a Opening<'a>,
     pub(super) logs: &'a [LogTail],
     /// Names of the files beside the page.
@@ -90,15 +90,15 @@ pub(super) fn tails(dir: &Path, paths: &[(String, String)]) -> io::Result<Vec<Lo
 }
 
 /// Returns a plot with a link to its file.
-pub(super) fn plot(title: &str, file: &str, svg: &str) -> Markup {
+pub(super) fn plot(title: &str, file: &str, svg: &str) -> Html {
     html! {
         (heading(title, file))
-        div.scroll { div.plot { (PreEscaped(svg)) } }
+        div.scroll { div.plot { (Html::from_already_escaped(svg.to_owned())) } }
     }
 }
 
 /// Returns the tree of the results.
-pub(super) fn results(run: &ReportInput<'_>, clients: &ClientNames) -> Markup {
+pub(super) fn results(run: &ReportInput<'_>, clients: &ClientNames) -> Html {
     html! {
         (heading("Results", "results.edn"))
         (edn_view::view(&run.results.map, clients))
@@ -106,12 +106,12 @@ pub(super) fn results(run: &ReportInput<'_>, clients: &ClientNames) -> Markup {
 }
 
 /// Returns a heading with a link to the file that has all of its data.
-fn heading(title: &str, file: &str) -> Markup {
+fn heading(title: &str, file: &str) -> Html {
     html! { div.title { h2 { (title) } a href=(file) { (file) } } }
 }
 
 /// Returns the figures, the command, the options and the files of a run.
-pub(super) fn overview(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
+pub(super) fn overview(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Html {
     html! {
         (tiles(run, shown))
         @if !counted(shown).is_empty() { (by_function(&counted(shown))) }
@@ -164,7 +164,7 @@ pub(super) fn counted<'a>(shown: &PageParts<'a>) -> Vec<Pair<'a>> {
 }
 
 /// A tile with the name of a figure of the results has that figure.
-fn tiles(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
+fn tiles(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Html {
     let operations = counted(shown);
     let ok = operations
         .iter()
@@ -221,7 +221,7 @@ fn latencies<'a>(operations: impl Iterator<Item = &'a Pair<'a>>) -> Vec<i64> {
     latencies
 }
 
-fn by_function(operations: &[Pair<'_>]) -> Markup {
+fn by_function(operations: &[Pair<'_>]) -> Html {
     html! {
         div.scroll {
             table.figures {
@@ -254,7 +254,7 @@ fn by_function(operations: &[Pair<'_>]) -> Markup {
 }
 
 /// Returns the table of faults. Each links to the first event during the fault, or else after it.
-pub(super) fn faults(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
+pub(super) fn faults(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Html {
     html! {
         div.scroll {
             table {
@@ -276,7 +276,7 @@ pub(super) fn faults(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
 }
 
 /// Returns what a fault did, and what its victims lost.
-fn effect(run: &ReportInput<'_>, fault: &FaultPeriod) -> Markup {
+fn effect(run: &ReportInput<'_>, fault: &FaultPeriod) -> Html {
     let crashes = run.journal.crashes();
     let crashes = crashes[crashes.partition_point(|event| event.time < fault.start)..].iter();
     let crashes = crashes.take_while(|event| event.time == fault.start);
@@ -315,7 +315,7 @@ impl Row<'_> {
     }
 }
 
-pub(super) fn history(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
+pub(super) fn history(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Html {
     let operations = shown.operations;
     let has_keys = operations.iter().any(|pair| pair.key.is_some());
     let entries = run.history.0.iter().chain(&run.probes.0);
@@ -387,7 +387,7 @@ pub(super) fn history(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
     }
 }
 
-fn history_row(row: &Row<'_>, shown: &PageParts<'_>, has_keys: bool, is_late: bool) -> Markup {
+fn history_row(row: &Row<'_>, shown: &PageParts<'_>, has_keys: bool, is_late: bool) -> Html {
     let op = row.op();
     let (client, outcome, completion, latency) = match row {
         Row::Client(operation) => (
@@ -429,7 +429,7 @@ fn history_row(row: &Row<'_>, shown: &PageParts<'_>, has_keys: bool, is_late: bo
 }
 
 /// Returns the value of the nemesis in words. The entry that began a fault reads like that fault.
-fn nemesis_cell(op: &Op, faults: &[FaultPeriod]) -> Markup {
+fn nemesis_cell(op: &Op, faults: &[FaultPeriod]) -> Html {
     let mut active = faults.iter().filter(|fault| fault.covers(op.time));
     let begun = active.find(|fault| fault.detail.as_ref() == Some(&op.value));
     let text = begun.and_then(words::effect);
@@ -437,13 +437,13 @@ fn nemesis_cell(op: &Op, faults: &[FaultPeriod]) -> Markup {
     html! { (printable(&shorten(&text, LONGEST_CELL))) }
 }
 
-fn cell(value: Option<&Edn>) -> Markup {
+fn cell(value: Option<&Edn>) -> Html {
     html! {
         @if let Some(value) = value { (printable(&excerpt(value, LONGEST_CELL))) }
     }
 }
 
-pub(super) fn logs(logs: &[LogTail], exited: Option<&str>) -> Markup {
+pub(super) fn logs(logs: &[LogTail], exited: Option<&str>) -> Html {
     html! {
         p.note { "The standard error of each node." }
         @for log in logs {

@@ -4,7 +4,7 @@
 use std::fmt::Write;
 
 use glomer_engine::internal::period::FaultPeriod;
-use maud::{Markup, PreEscaped, html};
+use maud::{Html, html};
 
 use super::operations::Ended;
 use super::text::printable;
@@ -76,7 +76,7 @@ pub(super) struct Frame<'a> {
     pub(super) functions: &'a [&'a str],
     pub(super) faults: &'a [FaultPeriod],
     /// The texts of the legend, each with its symbol around the origin.
-    pub(super) legend: &'a [(&'a str, Markup)],
+    pub(super) legend: &'a [(&'a str, Html)],
 }
 
 impl Frame<'_> {
@@ -84,7 +84,7 @@ impl Frame<'_> {
     /// a time in seconds and a value.
     pub(super) fn draw(
         &self,
-        content: impl Fn(&str, &dyn Fn(f64, f64) -> (f64, f64)) -> Markup,
+        content: impl Fn(&str, &dyn Fn(f64, f64) -> (f64, f64)) -> Html,
     ) -> String {
         let kinds = self.kinds();
         let top = HEADER + LANE * kinds.len() as f64;
@@ -93,7 +93,7 @@ impl Frame<'_> {
         let tops = (0..).map(|index| top + PANEL * f64::from(index));
         let svg = html! {
             svg.glomer-plot xmlns="http://www.w3.org/2000/svg" width=(WIDTH) height=(height) viewBox={ "0 0 " (WIDTH) " " (height) } {
-                style { (PreEscaped(STYLE)) }
+                style { (Html::from_already_escaped_const(STYLE)) }
                 rect.paper width=(WIDTH) height=(height) {}
                 text x=(LEFT) y=(HEADER / 2.0) { (self.title) }
                 (self.legend())
@@ -126,7 +126,7 @@ impl Frame<'_> {
     }
 
     /// Returns the name, the axes and the faults of a panel.
-    fn axes(&self, function: &str, top: f64, kinds: &[&str]) -> Markup {
+    fn axes(&self, function: &str, top: f64, kinds: &[&str]) -> Html {
         let above = top + NAME;
         let below = top + PANEL - LABELS;
         let right = WIDTH - RIGHT;
@@ -155,7 +155,7 @@ impl Frame<'_> {
         wanted: Option<&str>,
         (y, height): (f64, f64),
         opacity: f64,
-    ) -> Markup {
+    ) -> Html {
         let faults = self.faults.iter();
         let faults = faults.filter(|fault| wanted.is_none_or(|kind| kind == fault.kind));
         html! {
@@ -178,7 +178,7 @@ impl Frame<'_> {
         kinds
     }
 
-    fn legend(&self) -> Markup {
+    fn legend(&self) -> Html {
         let widths = self.legend.iter().map(|(text, _)| 7 * text.len() + 40);
         let mut x = WIDTH - RIGHT + 40.0 - widths.sum::<usize>() as f64;
         html! {
@@ -192,7 +192,7 @@ impl Frame<'_> {
 }
 
 /// Draws operations with this outcome at some points. A single element keeps the page fast.
-pub(super) fn points(outcome: Ended, points: impl IntoIterator<Item = (f64, f64)>) -> Markup {
+pub(super) fn points(outcome: Ended, points: impl IntoIterator<Item = (f64, f64)>) -> Html {
     let shape = match outcome {
         Ended::Ok => "h0",
         Ended::Info => "m0-4l4 7h-8z",
@@ -206,7 +206,7 @@ pub(super) fn points(outcome: Ended, points: impl IntoIterator<Item = (f64, f64)
 }
 
 /// Draws a line through some points.
-pub(super) fn line(class: &str, points: impl IntoIterator<Item = (f64, f64)>) -> Markup {
+pub(super) fn line(class: &str, points: impl IntoIterator<Item = (f64, f64)>) -> Html {
     let mut path = String::new();
     for (x, y) in points {
         let _ = write!(path, "{}{x} {y}", if path.is_empty() { 'M' } else { 'L' });
@@ -215,7 +215,7 @@ pub(super) fn line(class: &str, points: impl IntoIterator<Item = (f64, f64)>) ->
 }
 
 /// Returns a line as the symbol in a legend.
-pub(super) fn line_symbol(class: &str) -> Markup {
+pub(super) fn line_symbol(class: &str) -> Html {
     line(class, [(-7.0, 0.0), (7.0, 0.0)])
 }
 

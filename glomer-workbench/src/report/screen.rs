@@ -2,7 +2,7 @@
 //! the selected moment.
 
 use glomer_test::internal::stored::page_input::ReportInput;
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 
 use super::page::{self, PageParts};
 use super::{STYLE, lamport, links, playback, why};
@@ -43,7 +43,7 @@ pub(super) fn html(run: &ReportInput<'_>, shown: &PageParts<'_>) -> String {
                 meta name="color-scheme" content="light dark";
                 meta http-equiv="Content-Security-Policy" content=(POLICY);
                 title { (name) ": " (verdict) " · glomer" }
-                style { (PreEscaped(STYLE)) (PreEscaped(playback::STYLE)) (PreEscaped(SCREEN_STYLE)) }
+                style { (Html::from_already_escaped_const(STYLE)) (Html::from_already_escaped_const(playback::STYLE)) (Html::from_already_escaped_const(SCREEN_STYLE)) }
             }
             body {
                 header class=(verdict) data-caveat[run.results.caveat.is_some()] {
@@ -62,8 +62,8 @@ pub(super) fn html(run: &ReportInput<'_>, shown: &PageParts<'_>) -> String {
                 (shown.data)
                 script src=(links::FILE) {}
                 script {
-                    (PreEscaped(SCRIPT))
-                    @for script in [lamport::READER, lamport::SCRIPT, playback::SCRIPT, START] { (PreEscaped(script)) }
+                    (Html::from_already_escaped_const(SCRIPT))
+                    @for script in [lamport::READER, lamport::SCRIPT, playback::SCRIPT, START] { (Html::from_already_escaped_const(script)) }
                 }
             }
         }
@@ -71,7 +71,7 @@ pub(super) fn html(run: &ReportInput<'_>, shown: &PageParts<'_>) -> String {
     page.into_string()
 }
 
-fn keys() -> Markup {
+fn keys() -> Html {
     let keys = [
         ("← →", "Previous or next event"),
         ("↑ ↓", "The same, within the shown lanes"),
@@ -94,7 +94,7 @@ fn keys() -> Markup {
     }
 }
 
-fn panes(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
+fn panes(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Html {
     let sections = sections(run, shown);
     let tabs = tabs(&sections);
     let has_traceback = shown.logs.iter().any(|log| log.is_traceback_of(run.exited));
@@ -139,7 +139,7 @@ fn panes(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
 }
 
 /// Returns the sections of the main pane that are not empty, with their ids.
-fn sections(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Vec<(&'static str, Markup)> {
+fn sections(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Vec<(&'static str, Html)> {
     let mut sections = Vec::new();
     if !shown.operations.is_empty() {
         sections.push(("operations", playback::bars()));
@@ -168,7 +168,7 @@ fn sections(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Vec<(&'static str, 
 }
 
 /// Returns the tabs for these sections.
-fn tabs(sections: &[(&'static str, Markup)]) -> Vec<Tab> {
+fn tabs(sections: &[(&'static str, Html)]) -> Vec<Tab> {
     let has = |wanted: &str| sections.iter().any(|(id, _)| *id == wanted);
     let below_bars = if has("messages") {
         "messages"

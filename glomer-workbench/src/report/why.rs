@@ -12,7 +12,7 @@ use glomer_engine::internal::drivers::node_errors::Cause;
 use glomer_test::internal::explanation::trail::Trail;
 use glomer_test::internal::explanation::turns::Turns;
 use glomer_test::internal::stored::page_input::ReportInput;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::clients::ClientNames;
 use super::operations::Ended;
@@ -26,7 +26,7 @@ const MAX_FAILED_PARTS: usize = 5;
 const MAX_KINDS: usize = 20;
 
 /// Returns the reasons for the verdict, and the warnings.
-pub(super) fn view(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
+pub(super) fn view(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Html {
     let results = run.results;
     let why = &results.why;
     let mut failed_parts = Vec::new();
@@ -39,7 +39,7 @@ pub(super) fn view(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
             &mut failed_parts,
         );
     }
-    let mut reasons: Vec<Markup> = Vec::new();
+    let mut reasons: Vec<Html> = Vec::new();
     for reason in why.reasons() {
         // The change that saves the run is about the decisive reason. Its button copies the command.
         let has_remedy = reasons.len() == why.decisive && !run.replay.is_empty();
@@ -106,7 +106,7 @@ pub(super) fn view(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
 }
 
 /// Returns a warning. If it ends with one of these commands, the user can copy that.
-fn warning_view(warning: &str, commands: &[String]) -> Markup {
+fn warning_view(warning: &str, commands: &[String]) -> Html {
     let split = commands
         .iter()
         .find_map(|command| Some((warning.strip_suffix(command)?, command)));
@@ -119,7 +119,7 @@ fn warning_view(warning: &str, commands: &[String]) -> Markup {
 }
 
 /// Returns what a valid run examined: the operations of each function, the faults and the messages.
-fn evidence(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
+fn evidence(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Html {
     let probes = &shown.operations[shown.main_phase_len..];
     let mut functions: BTreeMap<String, (usize, usize)> = BTreeMap::new();
     for operation in page::counted(shown) {
@@ -148,7 +148,7 @@ fn evidence(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
 }
 
 /// Returns the first of these parts.
-fn limited(parts: Vec<Markup>) -> Markup {
+fn limited(parts: Vec<Html>) -> Html {
     html! {
         @for part in parts.iter().take(MAX_FAILED_PARTS) { (part) }
         @if parts.len() > MAX_FAILED_PARTS {
@@ -164,8 +164,8 @@ fn reason_view(
     moment: Option<&str>,
     shown: &PageParts<'_>,
     remedy: Option<&MessageChange>,
-    replay: &Markup,
-) -> Markup {
+    replay: &Html,
+) -> Html {
     let first = (reason.messages().iter()).find_map(|message| shown.diagram.marked.get(message));
     let address = |subject: &Subject| match subject {
         Subject::Operation(index) => Some(format!("#op-{index}")),
@@ -190,7 +190,7 @@ fn reason_view(
 }
 
 /// Returns a trail. A row leads to its turn, if the diagram has that.
-fn trail_view(trail: &Trail, shown: &PageParts<'_>) -> Markup {
+fn trail_view(trail: &Trail, shown: &PageParts<'_>) -> Html {
     html! {
         div.trail {
             p { b { (linked(&trail.heading(), None)) } }
@@ -208,7 +208,7 @@ fn trail_view(trail: &Trail, shown: &PageParts<'_>) -> Markup {
 }
 
 /// Returns the turns. Each row leads to its step.
-fn turns_view(turns: &Turns) -> Markup {
+fn turns_view(turns: &Turns) -> Html {
     html! {
         div.trail {
             p { b { (turns.heading()) } }
@@ -225,7 +225,7 @@ fn turns_view(turns: &Turns) -> Markup {
 }
 
 /// Returns a sentence whose operations are links, and whose words before the first one lead to `moment`.
-fn linked(phrase: &Phrase, moment: Option<&str>) -> Markup {
+fn linked(phrase: &Phrase, moment: Option<&str>) -> Html {
     let is_operation = |part: &Part| matches!(part, Part::Operation(..));
     let pieces = phrase
         .0
@@ -243,7 +243,7 @@ fn linked(phrase: &Phrase, moment: Option<&str>) -> Markup {
 }
 
 /// Returns the errors that nodes reported, by their causes.
-fn node_errors(causes: &[Cause]) -> Markup {
+fn node_errors(causes: &[Cause]) -> Html {
     html! {
         @for cause in causes {
             div.cause {
@@ -265,7 +265,7 @@ fn find_failed_parts(
     clients: &ClientNames,
     value: &Edn,
     path: &mut Vec<String>,
-    failed_parts: &mut Vec<Markup>,
+    failed_parts: &mut Vec<Html>,
 ) {
     let Edn::Map(entries) = value else {
         return;

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::io::{self, BufWriter, Write};
+use std::time::Duration;
 
 use glomer_runtime::Rng;
 use glomer_runtime::prelude::*;
@@ -24,6 +25,12 @@ pub(crate) fn run(name: &str, size: u64) -> Result<()> {
         "many-keys" => write_history(out, size, 100)?,
         "one-key" => write_history(out, size, size)?,
         "cluster" => run_cluster(size),
+        "waiters" => run_waiters(size),
+        "lww-keys" => {
+            let test = Test::new(workloads::UniqueIds).nodes(3).rate(1_000.0);
+            let test = test.latency(Latency::constant(ms(0))).time_limit(ms(size));
+            test.seeds([7]).run::<NewKeys>().assert_valid();
+        }
         "seeds" => {
             let test = Test::new(workloads::GSet::default())
                 .nodes(3)
@@ -66,6 +73,47 @@ fn run_cluster(values: u64) {
     }
     cluster.run_for(secs(1));
     assert_eq!(cluster.traffic().servers.messages, 600 * values);
+}
+
+/// Stores each id under a new key.
+#[derive(Default)]
+struct NewKeys(u64);
+
+#[handler("generate", reply = "id")]
+async fn generate(state: &Shared<NewKeys>, cx: &Context) -> std::result::Result<String, Error> {
+    let number = state.with(|state| {
+        state.0 += 1;
+        state.0
+    });
+    let id = format!("{}-{number}", cx.node_id());
+    cx.lww_kv().write(&id, &number).await?;
+    Ok(id)
+}
+
+#[derive(Default)]
+struct Jobs(Vec<u64>);
+
+#[handler("put_job")]
+fn put_job(jobs: &mut Jobs, job: u64) {
+    jobs.0.push(job);
+}
+
+#[handler("take_job", reply = "job")]
+async fn take_job(jobs: &Shared<Jobs>) -> u64 {
+    jobs.until(|jobs| jobs.0.pop()).await
+}
+
+fn run_waiters(count: u64) {
+    let mut cluster = Cluster::<Jobs>::new(1).start();
+    for _ in 0..count {
+        cluster.invoke("n0", TakeJob {});
+    }
+    for job in 0..count {
+        cluster.run_for(Duration::from_micros(10));
+        cluster.invoke("n0", PutJob { job });
+    }
+    cluster.run_for(secs(1));
+    assert!(cluster.state("n0", |jobs| jobs.0.is_empty()));
 }
 
 fn write_echoes(out: &mut impl Write, count: u64) -> io::Result<()> {

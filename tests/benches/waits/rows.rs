@@ -51,6 +51,15 @@ pub(crate) const ROWS: &[Row] = &[
     Row::new("`Cluster`", "1,000 values that flood 25 nodes", r#""$bench" --input cluster $N"#).sized(1_000),
     Row::new("`Test`", "10 seeds of Raft under all faults", r#""$bench" --input seeds $N"#).sized(10),
     Row::new("`Test`", "20 s of 25 broadcast nodes", r#""$bench" --input seconds $N"#).sized(20),
+    Row::new("`Test`", "2,000 new keys in `lww-kv`", r#""$bench" --input lww-keys $N"#).sized(2_000),
+    Row::new("`Cluster`", "500 handlers that wait in `Shared::until`", r#""$bench" --input waiters $N"#).sized(500),
+    Row::new(
+        "`glomer test`",
+        "`unique-ids` with partitions on 100 nodes",
+        r#""$glomer" test -w unique-ids --clock virtual --seed 7 --node-count $N --time-limit 20 --rate 100 \
+            --nemesis partition --bin "$node" -- solution unique_ids"#,
+    )
+    .sized(100),
     Row::new(
         "`glomer test`",
         "100 runs of 3b with partitions",
@@ -90,7 +99,7 @@ pub(crate) const ROWS: &[Row] = &[
     Row::new(
         "`glomer challenge`",
         "all fourteen",
-        r#"challenge() { "$glomer" challenge $1 --clock virtual --seed 7 --bin "${@:2}"; }
+        r#"challenge() { "$glomer" challenge $1 --seed 7 --bin "${@:2}"; }
         for name in 3a 3b 3c 3d 3e; do challenge $name "$broadcast"; done
         for pair in 1:echo 2:unique_ids 4:g_counter 5a:kafka_single 5b:kafka 5c:kafka_efficient \
             6a:txn_rw_register 6b:txn_rw_register 6c:txn_rw_register; do
@@ -100,22 +109,22 @@ pub(crate) const ROWS: &[Row] = &[
     Row::new(
         "`glomer challenge`",
         "4 in Python",
-        r#""$glomer" challenge 4 --clock virtual --seed 7 --bin "$nodes/loops.py" -- right"#,
+        r#""$glomer" challenge 4 --seed 7 --bin "$nodes/loops.py" -- right"#,
     ),
     Row::new(
         "`glomer challenge`",
         "3b in Python, with a loop around a cycle",
-        r#""$glomer" challenge 3b --clock virtual --seed 7 --bin "$nodes/loops.py" -- ring || [ $? = 2 ]"#,
+        r#""$glomer" challenge 3b --seed 7 --bin "$nodes/loops.py" -- ring || [ $? = 2 ]"#,
     ),
     Row::new(
         "`glomer challenge`",
         "4 in Python, with a loop of each `cas`",
-        r#"fails "$glomer" challenge 4 --clock virtual --seed 7 --bin "$nodes/loops.py" -- no-create"#,
+        r#"fails "$glomer" challenge 4 --seed 7 --bin "$nodes/loops.py" -- no-create"#,
     ),
     Row::new(
         "`glomer challenge`",
         "4 in Python, with a loop of each lost `cas`",
-        r#"fails "$glomer" challenge 4 --clock virtual --seed 7 --bin "$nodes/loops.py" -- stale-cas"#,
+        r#"fails "$glomer" challenge 4 --seed 7 --bin "$nodes/loops.py" -- stale-cas"#,
     ),
     Row::new(
         "`glomer check`",

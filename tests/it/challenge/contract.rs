@@ -263,3 +263,47 @@ mod slow {
         }
     }
 }
+
+#[test]
+fn in_real_time_a_probe_that_can_only_give_a_caveat_is_not_retried_for_long() {
+    let sandbox = Sandbox::new(GLOMER);
+    let node = sandbox.script(OWN_COMMITS);
+    let test = format!(
+        "test {LOGS} --time-limit 1 --rate 200 --recovery-time 0 --seed 1 --bin {}",
+        node.display()
+    );
+    let (code, text) = sandbox.glomer(&test);
+    assert!(code == Some(0) && text.contains("Valid, but "), "{text}");
+    // The pause between two tries is at most 1.5 s, so the usual 30 s have more than 20 tries for each node.
+    let tries = sandbox.kept("probes.edn").matches(":type :invoke").count();
+    assert!(tries < 0, "{tries} tries");
+}
+
+/// n0 owns all logs, and each node keeps the commits of its own clients.
+const OWN_COMMITS: &str = r#"#!/usr/bin/env python3
+import json, sys
+
+logs, commits, clients = {}, {}, []
+for line in sys.stdin:
+    request = json.loads(line)
+    me, to, body = request["dest"], request["src"], request["body"]
+    kind = body["type"]
+    if "in_reply_to" in body:
+        to, body["in_reply_to"] = clients[body["in_reply_to"]]
+    elif kind in ("send", "poll") and me != "n0":
+        clients.append((to, body["msg_id"]))
+        to, body["msg_id"] = "n0", len(clients) - 1
+    else:
+        fields = {}
+        if kind == "send":
+            logs.setdefault(body["key"], []).append(body["msg"])
+            fields["offset"] = len(logs[body["key"]]) - 1
+        elif kind == "poll":
+            fields["msgs"] = {key: list(enumerate(logs.get(key, [])))[first:] for key, first in body["offsets"].items()}
+        elif kind == "commit_offsets":
+            commits.update({key: max(offset, commits.get(key, 0)) for key, offset in body["offsets"].items()})
+        elif kind == "list_committed_offsets":
+            fields["offsets"] = {key: commits[key] for key in body["keys"] if key in commits}
+        body = {"type": kind + "_ok", "in_reply_to": body["msg_id"], **fields}
+    print(json.dumps({"src": me, "dest": to, "body": body}), flush=True)
+"#;

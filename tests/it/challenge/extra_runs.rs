@@ -10,7 +10,7 @@ use crate::GLOMER;
 use crate::output::without_numbers;
 
 const NODE: &str = include_str!("../../nodes/challenger.py");
-const CHALLENGE: &str = "challenge --bin node.py --clock virtual --no-shrink";
+const CHALLENGE: &str = "challenge --bin node.py --no-shrink";
 
 fn challenge(args: &str, expected_code: i32) -> (Sandbox, String) {
     challenge_with(NODE, args, expected_code)
@@ -140,7 +140,7 @@ fn a_node_gets_as_much_time_as_in_an_official_run() {
 #[test]
 fn only_runs_that_may_be_stored_record_states() {
     let (sandbox, _) = challenge("1 --runs 4 --jobs 1", 0);
-    assert_eq!(starts(&sandbox), [true, true, false, false, true]);
+    assert_eq!(starts(&sandbox), [true, true, false, false, false]);
 
     // Only the second run has this value.
     let node = NODE.replace("else values}", "else list(set(values) - {116})}");
@@ -211,6 +211,61 @@ fn cheap_nodes_get_all_runs_and_no_advice_that_a_challenge_refuses() {
 }
 
 #[test]
+fn the_stored_run_is_the_failed_one_or_else_the_first_official_one() {
+    let (sandbox, _) = challenge("4 --seed 1 --runs 3 -- in-store", 0);
+    assert_eq!(sandbox.stored_runs(), 1);
+    assert_eq!(
+        [&schedule(&sandbox)["seed"], &setting(&sandbox, "clock")],
+        [&json!(1), &json!("virtual")]
+    );
+
+    let (sandbox, _) = challenge("4 --seed 1 -- counter", 1);
+    assert_eq!(sandbox.stored_runs(), 1);
+    assert_eq!(schedule(&sandbox)["concurrency"], 12);
+}
+
+#[test]
+fn further_seeds_are_short_and_blame_no_slow_node() {
+    // With its chatter, one official run uses up its share of the budget. The node serves no request of a short run.
+    let node = NODE
+        .replace("    elif has(\"in-store\"):\n", "    elif has(\"in-store\") and now > 2 * SECOND:\n        for _ in range(50 if now < 20 * SECOND and body.get('delta') else 0):\n            send(me, type='gossip', sum=0)\n");
+    let (sandbox, text) = challenge_with(&node, "4 --json -- in-store refuses-at-first", 0);
+    let outcome = &serde_json::from_str::<Value>(&text).unwrap()[0];
+    assert_eq!(outcome["runs"], 1, "{text}");
+    assert!(outcome["short_runs"].as_u64().unwrap() >= 13, "{text}");
+    assert_eq!(sandbox.stored_runs(), 1);
+}
+
+#[test]
+fn without_a_tracer_a_challenge_runs_in_real_time_unless_the_user_chose_the_clock() {
+    let run = |options: &'static str| {
+        let sandbox = Sandbox::new(GLOMER);
+        sandbox.script(&BOUNDED.replace("< 200", "< 1"));
+        // The filter applies to one thread and to the processes that it starts.
+        let run = std::thread::spawn(move || {
+            glomer_test_support::deny_tracer();
+            (
+                sandbox.glomer(&format!("{CHALLENGE} 3a {options}")),
+                sandbox,
+            )
+        });
+        run.join().unwrap()
+    };
+    let ((_, text), sandbox) = run("");
+    assert_eq!(setting(&sandbox, "clock"), "real", "{text}");
+    assert!(
+        text.contains("in real time") && printed(&text, "challenge")[0].contains("--clock real"),
+        "{text}"
+    );
+
+    let ((code, text), sandbox) = run("--clock virtual");
+    assert!(
+        code == Some(255) && !sandbox.path("store/latest").exists(),
+        "{text}"
+    );
+}
+
+#[test]
 fn a_bug_that_needs_one_late_message_is_a_caveat() {
     let (sandbox, text) = challenge("4 --seed 1 -- counter in-order", 0);
     let caveat = "is done, but with many clients and late messages, ";
@@ -272,5 +327,17 @@ for line in sys.stdin:
 fn the_run_in_real_time_has_no_more_operations_than_an_official_one() {
     if glomer_test_support::has_tracer() {
         challenge_with(BOUNDED, "3a --seed 1", 0);
+    }
+}
+
+#[test]
+fn the_run_in_real_time_does_not_wait_for_late_values() {
+    // Without the tracer, the node shows no value, as if each were late.
+    let slow = BOUNDED.replace(
+        "= values\n",
+        "= values if 'TracerPid:\\t0' not in open('/proc/self/status').read() else []\n",
+    );
+    if glomer_test_support::has_tracer() {
+        challenge_with(&slow, "3a --seed 1", 0);
     }
 }

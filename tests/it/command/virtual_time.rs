@@ -534,3 +534,63 @@ mod slow {
         assert!(printed.contains("on n0 blocks its thread"), "{printed}");
     }
 }
+
+/// Starts a search without a limit, and waits until it has completed some runs.
+fn start_endless_search(sandbox: &Sandbox, temporary: &std::path::Path) -> (Child, Watched) {
+    let mut nodes = Watched::new(sandbox);
+    let changes = Watched::changes(sandbox, "");
+    let node = sandbox.node(&changes.each_ref().map(|(from, to)| (*from, to.as_str())));
+    let options = "--rate 20 --time-limit 2 --until-failure --jobs 2 --seed 1";
+    let search = spawn(
+        sandbox
+            .test_command(&node, options)
+            .env("TMPDIR", temporary),
+    );
+    nodes.connect(8 * 6);
+    (search, nodes)
+}
+
+#[test]
+fn an_interrupt_ends_a_search_without_a_limit_with_its_verdict() {
+    let sandbox = Sandbox::new(GLOMER);
+    let (search, _nodes) = start_endless_search(&sandbox, sandbox.dir());
+    let output = interrupt(search);
+    assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
+}
+
+#[test]
+fn the_temporary_folders_go_with_a_killed_command() {
+    let sandbox = Sandbox::new(GLOMER);
+    let temporary = tempfile::tempdir().unwrap();
+    let (mut search, _nodes) = start_endless_search(&sandbox, temporary.path());
+    let folders = || std::fs::read_dir(temporary.path()).unwrap().count();
+    assert!(folders() > 0);
+    search.kill().unwrap();
+    search.wait().unwrap();
+
+    // The shell that removes them is no child of this test.
+    let began = std::time::Instant::now();
+    while folders() > 0 {
+        assert!(began.elapsed().as_secs() < 120, "the folders remain");
+        std::thread::yield_now();
+    }
+}
+
+#[test]
+fn a_search_time_ends_a_search() {
+    let sandbox = Sandbox::new(GLOMER);
+    for (options, runs) in [
+        ("--search-time 1ns", "1 run"),
+        ("--search-time 2h --runs 3", "3 runs"),
+    ] {
+        let output = sandbox.test(
+            &sandbox.node(&[]),
+            &format!("--rate 20 --time-limit 2 --seed 1 {options}"),
+        );
+        let printed = stderr(&output);
+        assert!(
+            output.status.success() && printed.contains(&format!("{runs}: ")),
+            "{printed}"
+        );
+    }
+}

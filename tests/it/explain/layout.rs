@@ -182,7 +182,7 @@ fn a_test_announces_its_failure_before_it_shrinks_and_fits_the_terminal() {
     let (running, _) = text.split_once("FAILED").expect(&text);
     assert!(
         running.contains(
-            "explain::layout::child::loses_values: The run with seed 0 is invalid. Shrinking it."
+            "explain::layout::child::loses_values: The run with seed 0 is invalid: value "
         ),
         "{text}"
     );

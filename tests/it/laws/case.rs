@@ -121,6 +121,7 @@ impl Case {
         }
         if matches!(way, Way::Run | Way::Search | Way::Test) {
             case.draw_client_nodes();
+            case.draw_spared_node();
         }
         case
     }
@@ -195,6 +196,26 @@ impl Case {
             && !self.node.has_idle_backups();
         if is_possible && Rng::named(self.seed, &["client nodes"]).chance(0.2) {
             self.set("client-nodes", self.nodes[1..].join(","));
+        }
+    }
+
+    /// Spares the last node. A planted bug may need a fault there.
+    fn draw_spared_node(&mut self) {
+        let rng = &Rng::named(self.seed, &["spare"]);
+        let faults = self.get("nemesis").unwrap_or_default().split(',');
+        let faults: Vec<&str> = faults
+            .filter(|fault| ["kill", "pause", "skew"].contains(fault))
+            .collect();
+        if let (Some(fault), [_, .., last]) = (rng.choose(&faults), &self.nodes[..])
+            && !self.is_wrong()
+            && rng.chance(0.3)
+        {
+            let spared = if rng.chance(0.5) {
+                format!("{fault}={last}")
+            } else {
+                last.clone()
+            };
+            self.set("spare", spared);
         }
     }
 
@@ -326,6 +347,13 @@ impl Case {
             if !self.way.is_test() {
                 self.maybe(rng, 0.3, "nemesis-targets", "any minority");
                 self.maybe(later, 0.3, "nemesis-timing", "separate shared");
+            } else {
+                self.maybe(
+                    &Rng::named(self.seed, &["targets"]),
+                    0.2,
+                    "nemesis-targets",
+                    "any minority",
+                );
             }
             self.maybe(rounds, 0.3, "nemesis-timing", "rounds");
             // Only then do the seeds of a search draw rounds and long outages.
@@ -405,6 +433,24 @@ impl Case {
             self.set("jobs", pick(rng, "1 1 1 2"));
             self.maybe(rng, 0.1, "seeds", SEEDS_FILE);
             self.maybe(rng, 0.1, "swarm", "");
+            // The number of runs comes first, so that the seed decides the result.
+            self.maybe(
+                &Rng::named(self.seed, &["search time"]),
+                0.2,
+                "search-time",
+                "1h 3600",
+            );
+        }
+        if self.has("swarm") && Rng::named(self.seed, &["min nodes"]).chance(0.6) {
+            self.set("min-nodes", self.nodes.len().min(3));
+        }
+        if self.way == Way::Test {
+            self.maybe(
+                &Rng::named(self.seed, &["keep going"]),
+                0.15,
+                "keep-going",
+                "",
+            );
         }
     }
 

@@ -6,7 +6,7 @@ use std::{env, fs};
 use glomer_runtime::sim::{Delivery, Latency, Program};
 use glomer_test::faults::{self, Aimed, FailingDisk, Faults, LyingDisk, OneMessage, SlowDisk};
 use glomer_test::workloads::{self, Topology};
-use glomer_test::{NemesisTiming, Test, Tested};
+use glomer_test::{NemesisTargets, NemesisTiming, Test, Tested};
 
 use crate::laws::case::{Case, Way};
 use crate::laws::catalogue::{Behaviour, Node, Source};
@@ -147,6 +147,14 @@ fn with_option(test: Test, case: &Case, option: &str, value: &str) -> Test {
         "turn-latency" => test.turn_latency(millis()),
         "nemesis" => test.nemesis(nemesis(value)),
         "swarm" => test.swarm(),
+        "min-nodes" => test.min_nodes(number() as usize),
+        "keep-going" => test.keep_going(),
+        "spare" => match value.split_once('=') {
+            Some((fault, node)) => test.spare_from(fault, node),
+            None => test.spare(value),
+        },
+        "nemesis-targets" if value == "any" => test.nemesis_targets(NemesisTargets::Any),
+        "nemesis-targets" => test.nemesis_targets(NemesisTargets::Minority),
         "nemesis-interval" => test.nemesis_interval(seconds()),
         "nemesis-timing" => test.nemesis_timing(match value {
             "separate" => NemesisTiming::Separate,

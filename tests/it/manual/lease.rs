@@ -5,11 +5,12 @@ use std::time::Duration;
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Latency, Turn, ms, secs};
 use glomer_test::Test;
-use glomer_test::faults::Skew;
+use glomer_test::faults::{Pause, Skew};
 use glomer_test::workloads::Echo;
 use serde_json::Value;
 
 include!("code/lease.rs");
+include!("code/one_lease.rs");
 
 const LEASE: Duration = secs(1);
 
@@ -50,12 +51,10 @@ fn echo(_: &State, echo: Value) -> Value {
 }
 
 fn has_two_leaders(test: Test, margin: u64) -> bool {
-    let test = test.always(|_: &mut (), turn: &Turn<'_, State>| {
-        let mut leaders = 0;
-        turn.each_state(|_, node| leaders += usize::from(node.leads));
-        assert!(leaders < 2, "two nodes lead");
-    });
-    let tests = test.choose("margin", margin).run::<State>();
+    let tests = test
+        .always(one_lease)
+        .choose("margin", margin)
+        .run::<State>();
     let violation = tests.refused().map(|run| run.run.violation.is_some());
     assert_ne!(violation, Some(false), "{tests}");
     violation.is_some()
@@ -72,5 +71,6 @@ fn bounded_drift_fails_only_the_lease_without_a_margin() {
     let isolate = Aimed::isolate("leader", |node: &State| node.leads);
     let timed = test.nemesis_interval(secs(2));
     assert!(!has_two_leaders(timed.clone().nemesis(isolate.clone()), 0));
+    assert!(!has_two_leaders(timed.clone().nemesis(Pause), 0));
     assert!(has_two_leaders(timed.nemesis((Skew, isolate)), 150));
 }

@@ -12,13 +12,12 @@ use serde_json::Value;
 
 use crate::{GLOMER, bin};
 
-/// Compiled, but not run: the schedule and the seeds are those of a reader.
+/// Compiled, but not run: the schedule is that of a reader.
 #[allow(dead_code)]
 mod how_to {
-    use glomer_tests::flood::{Flood as Node, Flood as State};
+    use glomer_tests::flood::Flood as Node;
 
     include!("code/replay.rs");
-    include!("code/shard.rs");
 }
 
 /// The first example of the README. Nothing calls its `main`.

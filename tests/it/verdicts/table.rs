@@ -550,7 +550,13 @@ exec \"$2\" 'loses a value'";
     );
     assert_eq!(code, Some(1), "{text}");
     assert!(sandbox.path("was-stored").exists(), "{text}");
-    assert_has(&text, &["The run with seed 1 is invalid. Shrinking it."]);
+    assert_has(
+        &text,
+        &[
+            "The run with seed 1 is invalid: value ",
+            " is lost. Shrinking it.",
+        ],
+    );
 }
 
 #[test]

@@ -22,6 +22,9 @@ use crate::workloads::run::{Invocation, WorkloadRun};
 /// Time from the last success to the deadline, apart from a recovery time that the user set.
 const PATIENCE: Duration = Duration::from_secs(30);
 
+/// The same in real time, for a read whose miss is only a caveat.
+const PATIENCE_FOR_CAVEAT: Duration = Duration::from_secs(5);
+
 /// The range of the mean pause before a retry. The pause doubles with each try.
 const PAUSE: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(1));
 
@@ -36,6 +39,8 @@ pub(crate) struct Probing {
     step: Step,
     deadline: Duration,
     patience: Duration,
+    /// How long before the deadline a thread gives up, if it only lacks writes that the workload does not guarantee.
+    haste: Duration,
     rng: Rng,
     /// Number of the nodes that serve clients. Threads whose numbers differ by this share a node.
     nodes: usize,
@@ -88,6 +93,7 @@ impl Probing {
         nodes: usize,
         healed: Duration,
         rereads: bool,
+        is_virtual: bool,
     ) -> Probing {
         let patience = PATIENCE + plan.given_recovery_time().unwrap_or_default();
         let duration = match step {
@@ -108,6 +114,11 @@ impl Probing {
             step,
             deadline: healed + duration,
             patience,
+            haste: if is_virtual || plan.setting.requires_replication {
+                Duration::ZERO
+            } else {
+                patience - PATIENCE_FOR_CAVEAT
+            },
             rng: Rng::named(plan.seed, &["probes"]),
             nodes,
             tries_next: step == Step::Probe && !plan.workload.is_custom(),
@@ -252,7 +263,10 @@ impl Probing {
         let pause = PAUSE.0 * 2_u32.saturating_pow(prober.tries.len() as u32 - 1);
         // With equal pauses, transactions of two nodes could conflict each time.
         prober.due = Some(now + pause.min(PAUSE.1).mul_f64(0.5 + self.rng.unit()));
-        if !prober.is_last_try || now < self.deadline {
+        let is_caveat =
+            answer.is_result() && unseen.as_ref().is_some_and(|unseen| !unseen.is_guaranteed);
+        let is_hasty = is_caveat && !self.haste.is_zero() && now + self.haste >= self.deadline;
+        if !is_hasty && (!prober.is_last_try || now < self.deadline) {
             return None;
         }
 

@@ -235,6 +235,9 @@ const REPLICAS: usize = 2;
 struct Replica {
     clock: u64,
     values: HashMap<Json, (u64, Json)>,
+    /// The keys that this replica has written since the other one last merged it. For all other keys, the other
+    /// replica has the same value or a newer one.
+    unmerged: Vec<Json>,
     bytes: usize,
 }
 
@@ -249,13 +252,14 @@ impl Replica {
 
     /// Merges the values of `source`. If both have a value with the same timestamp, that of
     /// `source` wins.
-    fn merge(&mut self, source: &Replica) {
+    fn merge(&mut self, source: &mut Replica) {
         self.clock = self.clock.max(source.clock);
-        for (key, (theirs, value)) in &source.values {
-            match self.values.get(key) {
+        for key in source.unmerged.drain(..) {
+            let (theirs, value) = &source.values[&key];
+            match self.values.get(&key) {
                 Some((mine, _)) if mine > theirs => {}
                 Some((mine, same)) if mine == theirs && same == value => {}
-                _ => self.insert(key, *theirs, value.clone()),
+                _ => self.insert(&key, *theirs, value.clone()),
             }
         }
     }
@@ -292,6 +296,7 @@ impl Service for LwwKv {
         let step = request.apply(current, Flavour::LastWriteWins);
         if let Some(value) = step.written {
             replica.insert(key, replica.clock, value);
+            replica.unmerged.push(key.clone());
             replica.clock += 1;
         }
         Some(step.reply)

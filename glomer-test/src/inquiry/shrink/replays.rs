@@ -72,7 +72,10 @@ impl<'a> Replays<'a> {
         };
 
         let whole = &self.runner.whole.run.schedule;
-        let size = whole.shrunk_from.clone().unwrap_or_else(|| whole.run_size());
+        let size = whole
+            .shrunk_from
+            .clone()
+            .unwrap_or_else(|| whole.run_size());
         found.schedule.shrunk_from = Some(size.clone());
         let inquiry = &mut found.outcome;
         inquiry.trial.run.schedule.shrunk_from = Some(size);

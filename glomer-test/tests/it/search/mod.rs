@@ -1,6 +1,7 @@
 //! What nodes and tests can ask of a search.
 
 mod aimed;
+mod buggify;
 mod cases;
 mod choices;
 mod custom_defaults;
@@ -26,7 +27,9 @@ mod roles;
 mod rounds;
 mod services;
 mod slow_checker;
+mod spared;
 mod tail_latency;
+mod variables;
 mod wipes;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Program, Turn, ms, secs};
-use glomer_test::faults::Partition;
+use glomer_test::faults::{Effect, Partition};
 use glomer_test::verdict::Validity;
 use glomer_test::workloads::{Broadcast as Workload, Echo};
 use glomer_test::{Test, Tests};
@@ -132,6 +132,59 @@ fn a_doubled_timeout_passes_one_replay_and_other_seeds_but_not_a_regression_test
     let again = broadcast().regression(&file).seeds([refused.seed]);
     let again = run(again, ms(1_200));
     assert_eq!(again.refused().unwrap().run.schedule, refused.run.schedule);
+}
+
+#[test]
+fn a_whole_run_finds_the_bug_that_no_variant_of_the_smallest_run_shows() {
+    let search = Test::new(Workload::default())
+        .nodes(3)
+        .concurrency(6)
+        .rate(5.0)
+        .time_limit(secs(30));
+    let tests = run(search.nemesis(Partition).nemesis_interval(secs(5)), ms(200));
+    let mut smallest = tests.smallest().unwrap().schedule.clone();
+    assert_eq!(smallest.nodes.len(), 2);
+    // However it is stretched, this partition is too short for a node that resends for 2 s.
+    for fault in &mut smallest.faults {
+        fault.end = Some(fault.begin + ms(500));
+    }
+    let file = file(&smallest.to_json().unwrap());
+
+    let tests = run(broadcast().regression(&file), secs(2));
+    let refused = tests.refused().unwrap();
+    let whole = &refused.run.schedule;
+    assert!(refused.plan.schedule.is_none());
+    assert_eq!(
+        (whole.nodes.len(), whole.concurrency, whole.time_limit),
+        (3, 6, secs(30))
+    );
+    assert_eq!(whole.settings, smallest.settings);
+
+    let fixed = run(broadcast().regression(&file).seeds(0..10), secs(60));
+    assert_eq!(fixed.warnings(), [""; 0]);
+    fixed.assert_valid();
+}
+
+#[test]
+fn the_stored_schedule_of_version_15_has_whole_runs_that_spare_its_node() {
+    let stored = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../tests/stored/version-15/schedule.json"
+    );
+    let test = broadcast()
+        .regression(stored)
+        .seeds(0..6)
+        .tolerate_unknown()
+        .judge(|tested| {
+            let faults = &tested.run.schedule.faults;
+            assert!(
+                faults
+                    .iter()
+                    .all(|fault| !fault.effects.contains(&Effect::Pause(0)))
+            );
+            assert!(tested.plan.schedule.is_some() || tested.run.schedule.nodes.len() == 3);
+        });
+    run(test, secs(60)).assert_valid();
 }
 
 #[test]

@@ -31,7 +31,7 @@ fn init(tally: &mut Tally, cx: &Context) -> Result<(), Error> {
 
 #[handler("add")]
 async fn add(tally: &Shared<Tally>, cx: &Context, delta: u64) {
-    cx.sleep(ms(cx.choose("delay", [20, 5, 70]))).await;
+    cx.sleep(ms(cx.choose("delay", [20, 5, 70, 30_000]))).await;
     let me = cx.node_ids().iter().position(|node| node == cx.node_id());
     tally.with(|tally| {
         tally.0[me.unwrap()] += delta;
@@ -348,6 +348,21 @@ fn a_replay_with_slower_or_faster_nodes_still_ends_rounds_at_their_writes() {
         );
         assert_eq!(at_once(test.schedule(fixed.clone())), 0, "{delay} ms");
     }
+}
+
+#[test]
+fn a_fault_outlasts_a_write_that_does_not_end_by_five_seconds_at_most() {
+    let schedule = r#"{"version": 15, "workload": "g-counter", "seed": 0, "nodes": ["n0", "n1"], "concurrency": 2,
+        "time-limit": 2, "operations": [{"thread": 0, "at": 0.5, "f": "add", "value": "1"}],
+        "faults": [{"fault": "loss", "value": "nil", "begin": 0.1, "end": 1, "effects": [{"loss": 0.5}]}],
+        "triggers": [{"begin": 0.5, "end": 0.52}]}"#;
+    let test = Test::new(GCounter)
+        .client_timeout(secs(60))
+        .choose("delay", 30_000);
+    let [replayed] = &schedules(test.schedule(Schedule::from_json(schedule).unwrap()))[..] else {
+        panic!("a replay is one run");
+    };
+    assert_eq!(replayed.faults[0].end, Some(secs(6)));
 }
 
 #[test]

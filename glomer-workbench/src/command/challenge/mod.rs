@@ -2,12 +2,13 @@
 //!
 //! [Gossip Glomers]: https://fly.io/dist-sys/
 
-mod extra_runs;
+mod conclusion;
 mod fixed;
 mod outcome;
-mod quota;
 mod seeds;
 mod series;
+mod short_run;
+mod stages;
 mod table;
 mod targets;
 
@@ -32,21 +33,21 @@ use serde::{Deserialize, Serialize};
 
 pub(super) use self::fixed::fixed_options;
 use self::outcome::{ChallengeResult, ChallengeRun};
-use self::series::{Part, Series};
+use self::series::Series;
 use self::table::{CHALLENGES, Challenge, Sequel};
+use crate::command::options::SharedOptions;
 use crate::command::options::program::{self, Located, ProgramOptions};
 use crate::command::options::workspace::{self, Metadata, Runnable};
-use crate::command::options::{SharedOptions, TimeOptions};
 use crate::command::terminal::layout::{print, print_error};
 use crate::command::terminal::shell::{shell_command, this_program};
 use crate::command::test::{fit, ignored_variables, signals};
 use crate::drivers::process::Launch;
-use crate::drivers::progress::Progress;
 use crate::drivers::terminal;
 
 /// The options of `glomer challenge`.
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = AFTER_HELP, args_override_self = true)]
+#[command(mut_arg("clock", |clock| clock.default_value("virtual").help(CLOCK_HELP)))]
 pub struct Args {
     /// Challenge to run, such as 3c, or `all`. Default: list the challenges
     #[arg(value_name = "CHALLENGE", value_parser = PossibleValuesParser::new(names()))]
@@ -63,8 +64,8 @@ pub struct Args {
 
     /// Number of runs, each with a higher seed. Stops at the first run that fails
     ///
-    /// Default: 1 in real time or with --seed. In virtual time, the default is 20, or fewer if the runs
-    /// have many messages. 3d then runs again under partitions, with the same limit.
+    /// Default: 1 in real time or with --seed. Otherwise, the default is 20; if the runs have many messages, there
+    /// are fewer, or the later ones last one second. 3d then runs again under partitions, with the same limit.
     #[arg(long, alias = "test-count", value_name = "NUM", value_parser = positive::<u64>)]
     runs: Option<u64>,
 
@@ -95,18 +96,22 @@ impl Args {
             } else {
                 None
             },
+            clock: self.options.time.clock.or(Some(ClockKind::Virtual)),
             ..self.options.time.to_case()
         }
     }
 
     fn is_virtual(&self) -> bool {
-        self.options.time.clock == Some(ClockKind::Virtual)
+        self.options.time.clock != Some(ClockKind::Real)
     }
 
     fn is_quiet(&self) -> bool {
         self.options.output.quiet || self.options.output.json
     }
 }
+
+const CLOCK_HELP: &str =
+    "Real or virtual time. If this machine cannot trace the program, the default is real time";
 
 const AFTER_HELP: &str = "\
     Without --bin, --package and --example, the command uses the program of the workspace member \
@@ -199,7 +204,10 @@ fn command_line(name: &str, case: &Case, further: &[String]) -> String {
     let given = Case {
         program: case.program.clone(),
         topology: case.topology,
-        ..TimeOptions::from_case(case).to_case()
+        clock: (!case.is_virtual()).then_some(ClockKind::Real),
+        traced: case.traced,
+        init_timeout: case.init_timeout,
+        ..Case::default()
     };
     let words = [
         this_program(),
@@ -255,7 +263,6 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
             mut warnings,
             ending,
             has_failed_start,
-            ..
         } = challenge.run(args, &program, workloads, &interrupt)?;
         worst = worst.max(ending);
         if has_failed_start && let Some(warning) = passed_over(args, challenge) {
@@ -322,28 +329,30 @@ impl Challenge {
         workloads: &Workloads,
         interrupt: &Arc<AtomicBool>,
     ) -> io::Result<ChallengeRun> {
-        let series = Series {
-            challenge: self,
-            part: Part::Official,
-            args,
-            given: &args.given(self, located.program.clone()),
-            workload: workloads.get(self.workload).map_err(io::Error::other)?,
-            launch: &Launch {
-                program: located.path.clone(),
-                args: args.args.clone(),
-            },
-            clock: &Arc::default(),
-            progress: &Progress::new(args.is_quiet()),
-            interrupt,
+        let workload = workloads.get(self.workload).map_err(io::Error::other)?;
+        let launch = Launch {
+            program: located.path.clone(),
+            args: args.args.clone(),
         };
+        let run =
+            |given: &Case| Series::new(self, args, given, workload, &launch, interrupt)?.run();
 
-        let mut run = series.run()?;
-        if run.outcome.done && self.sequel == Some(Sequel::Partitions) {
-            run = run.followed_by(series.with_part(Part::Partitions).run()?);
+        let mut given = args.given(self, located.program.clone());
+        match run(&given) {
+            Err(error)
+                if lacks_tracer(&error)
+                    && args.options.time.clock.is_none()
+                    && given.traced != Some(true) =>
+            {
+                print_error(&format!(
+                    "This machine cannot trace the program, so challenge {} runs once in real time. To see why, add --clock virtual.",
+                    self.name
+                ));
+                given.clock = Some(ClockKind::Real);
+                run(&given)
+            }
+            ended => ended,
         }
-        run = series.with_part(Part::Extra).add_extra_runs(run)?;
-        series.store_caveat(&mut run)?;
-        Ok(run)
     }
 
     /// Returns how to try more runs, if one run says little.
@@ -370,6 +379,14 @@ impl Challenge {
     fn has_faults(&self) -> bool {
         self.sequel == Some(Sequel::Partitions) || (self.case)().nemesis.is_some()
     }
+}
+
+fn lacks_tracer(error: &io::Error) -> bool {
+    let cause = error.get_ref().and_then(|cause| cause.downcast_ref());
+    matches!(
+        cause,
+        Some(glomer_clock::Error::Unsupported | glomer_clock::Error::Forbidden { .. })
+    )
 }
 
 /// Returns the programs with the best name for a challenge.
@@ -511,14 +528,11 @@ mod tests {
                 .advice(&args, args.program.as_ref().unwrap().into())
                 .map(|advice| advice.to_string())
         };
-        let text = advice("3c", "--bin node -- --fast").unwrap();
-        let command = "challenge 3c --bin node --clock virtual -- --fast";
+        let text = advice("3c", "--bin node --clock real -- --fast").unwrap();
+        let command = "challenge 3c --bin node -- --fast";
         assert!(text.ends_with(command), "{text}");
-        assert_eq!(
-            advice("3c", "--bin node --clock virtual --seed 1 -- --fast"),
-            Some(text)
-        );
-        assert_eq!(advice("3b", "--bin node"), None);
-        assert_eq!(advice("3c", "--bin node --clock virtual"), None);
+        assert_eq!(advice("3c", "--bin node --seed 1 -- --fast"), Some(text));
+        assert_eq!(advice("3b", "--bin node --seed 1"), None);
+        assert_eq!(advice("3c", "--bin node"), None);
     }
 }

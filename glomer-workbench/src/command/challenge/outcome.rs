@@ -1,13 +1,11 @@
 //! The result of a challenge, for the store, for `--json` and for a terminal.
 
-use std::path::PathBuf;
-
 use glomer_checkers_core::internal::capital;
 use glomer_checkers_core::verdict::Validity;
 use glomer_test::internal::judge::Ending;
 use glomer_test::internal::report::Report;
 use glomer_test::internal::report::blocks::Blocks;
-use glomer_test::internal::stored::summary::ChallengeSeed;
+use glomer_test::internal::report::summary::Summary;
 use serde::{Deserialize, Serialize};
 
 use super::table::Challenge;
@@ -26,21 +24,9 @@ pub(super) struct ChallengeRun {
     pub(super) ending: Ending,
     /// Whether a node ended the last run before its first operation.
     pub(super) has_failed_start: bool,
-    /// The last official run, if it is valid.
-    pub(super) stored: Option<KeptRun>,
-    /// The seed of the last run.
-    pub(super) seed: u64,
-    /// Whether the tracer saw a node start threads or processes in that run.
-    pub(super) has_threads: bool,
 }
 
-pub(super) struct KeptRun {
-    pub(super) report: Box<Report>,
-    pub(super) dir: PathBuf,
-    pub(super) seed: ChallengeSeed,
-}
-
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct ChallengeResult {
     pub(super) challenge: String,
     pub(super) done: bool,
@@ -50,9 +36,12 @@ pub(super) struct ChallengeResult {
     /// Messages between nodes, and between nodes and services, per operation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) messages_per_operation: Option<f64>,
-    /// Number of runs. The last one has these results.
+    /// Number of runs. These results are those of the last one if it failed, and else those of the first.
     #[serde(default = "one")]
     pub(super) runs: u64,
+    /// Number of further seeds that passed a run of one second.
+    #[serde(default)]
+    pub(super) short_runs: u64,
     /// The reasons why the run is not valid.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) why: Vec<String>,
@@ -84,33 +73,41 @@ fn one() -> u64 {
 impl ChallengeRun {
     /// Returns a later run that has failed, with the figures of this official one.
     pub(super) fn overruled_by(self, mut later: ChallengeRun) -> ChallengeRun {
-        later.stored = self.stored;
         later.outcome.targets = self.outcome.targets;
         later.outcome.messages_per_operation = self.outcome.messages_per_operation;
         later
     }
 
-    /// Adds the runs under partitions to official ones that passed. The figures stay those of the official run.
-    pub(super) fn followed_by(mut self, mut partitions: ChallengeRun) -> ChallengeRun {
-        let under_partitions = Some(partitions.outcome.evidence.clone());
-        if !partitions.outcome.done {
-            partitions.outcome.under_partitions = under_partitions;
-            return self.overruled_by(partitions);
-        }
-
-        let later = &partitions.outcome;
-        let marked = |text: &String| format!("under partitions, {text}");
+    /// Adds the runs under partitions, which have passed. The figures stay those of the official run.
+    pub(super) fn add_partitions(&mut self, summary: &Summary, first: &Report) {
+        let marked = |text: String| format!("under partitions, {text}");
         let outcome = &mut self.outcome;
-        let new = later
-            .warnings
-            .iter()
-            .filter(|warning| !outcome.warnings.contains(warning));
-        let new: Vec<String> = new.map(marked).collect();
+        let mut new = warnings_of(summary, first);
+        new.retain(|warning| !outcome.warnings.contains(warning));
+        let new: Vec<String> = new.into_iter().map(marked).collect();
+
         self.warnings.extend(new.iter().map(Blocks::from));
         outcome.warnings.extend(new);
-        outcome.caveat = outcome.caveat.take().or(later.caveat.as_ref().map(marked));
-        outcome.under_partitions = under_partitions;
-        self
+        outcome.caveat = outcome
+            .caveat
+            .take()
+            .or(summary.caveat_of_challenge().map(marked));
+        outcome.under_partitions = Some(summary.evidence());
+    }
+
+    /// Notes that the user has ended the challenge after its official runs.
+    pub(super) fn interrupt(&mut self) {
+        self.ending = Ending::Broken;
+        self.outcome.done = false;
+        self.outcome.verdict = BROKEN.to_owned();
+    }
+}
+
+/// Returns the warnings of some runs, of which this is one.
+pub(super) fn warnings_of(summary: &Summary, report: &Report) -> Vec<String> {
+    match summary.total() {
+        1 => report.results.warnings.clone(),
+        _ => summary.warnings_of_runs(),
     }
 }
 
@@ -186,9 +183,14 @@ impl ChallengeResult {
 
     /// Says how many runs passed, if there were several.
     fn passed(&self) -> Option<String> {
-        let runs = self.runs;
+        let runs = self.runs + self.short_runs;
         (runs > 1).then(|| {
-            if self.done {
+            if self.done && self.short_runs > 0 {
+                format!(
+                    "all {runs} runs passed, each with another seed; {} lasted one second",
+                    self.short_runs
+                )
+            } else if self.done {
                 format!("all {runs} runs passed, each with another seed")
             } else if self.verdict == BROKEN {
                 format!("{} runs passed before it", runs - 1)

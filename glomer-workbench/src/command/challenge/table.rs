@@ -19,6 +19,8 @@ pub(super) struct Challenge {
     /// Targets that the run must meet besides being valid.
     pub(super) targets: &'static [Target],
     pub(super) sequel: Option<Sequel>,
+    /// Number of seeds that the challenge tries in virtual time, whatever they cost.
+    pub(super) min_seeds: u64,
 }
 
 /// What follows once the official runs have passed.
@@ -84,6 +86,7 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         case: || load(1, 10, 5.0),
         targets: &[],
         sequel: None,
+        min_seeds: 1,
     },
     Challenge {
         name: "2",
@@ -97,6 +100,7 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         },
         targets: &[],
         sequel: None,
+        min_seeds: 1,
     },
     Challenge {
         name: "3a",
@@ -106,6 +110,7 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         case: || load(1, 20, 10.0),
         targets: &[],
         sequel: None,
+        min_seeds: 1,
     },
     Challenge {
         name: "3b",
@@ -115,6 +120,7 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         case: || load(5, 20, 10.0),
         targets: &[],
         sequel: None,
+        min_seeds: 1,
     },
     Challenge {
         name: "3c",
@@ -127,6 +133,7 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         },
         targets: &[],
         sequel: None,
+        min_seeds: 1,
     },
     Challenge {
         name: "3d",
@@ -139,6 +146,7 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         },
         targets: &[messages(30.0), median(400.0), maximum(600.0)],
         sequel: Some(Sequel::Partitions),
+        min_seeds: 1,
     },
     Challenge {
         name: "3e",
@@ -151,6 +159,7 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         },
         targets: &[messages(20.0), median(1_000.0), maximum(2_000.0)],
         sequel: Some(Sequel::OptionalPartitions),
+        min_seeds: 1,
     },
     Challenge {
         name: "4",
@@ -163,6 +172,8 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         },
         targets: &[],
         sequel: Some(Sequel::Contention),
+        // A stale read of `seq-kv` shows only in about every third run.
+        min_seeds: 14,
     },
     Challenge {
         name: "5a",
@@ -172,6 +183,7 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         case: || busy(1),
         targets: &[],
         sequel: Some(Sequel::Contention),
+        min_seeds: 1,
     },
     Challenge {
         name: "5b",
@@ -181,6 +193,7 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         case: || busy(2),
         targets: &[],
         sequel: Some(Sequel::Contention),
+        min_seeds: 1,
     },
     Challenge {
         name: "5c",
@@ -190,6 +203,7 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         case: || busy(2),
         targets: &[],
         sequel: Some(Sequel::Contention),
+        min_seeds: 1,
     },
     Challenge {
         name: "6a",
@@ -199,6 +213,7 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         case: || transactions(1, "read-uncommitted"),
         targets: &[],
         sequel: None,
+        min_seeds: 1,
     },
     Challenge {
         name: "6b",
@@ -211,6 +226,7 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         },
         targets: &[REPLICATION],
         sequel: None,
+        min_seeds: 1,
     },
     Challenge {
         name: "6c",
@@ -223,5 +239,6 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         },
         targets: &[REPLICATION],
         sequel: None,
+        min_seeds: 1,
     },
 ];

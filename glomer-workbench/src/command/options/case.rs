@@ -374,14 +374,6 @@ pub struct TimeOptions {
 }
 
 impl TimeOptions {
-    pub(in crate::command) fn from_case(case: &Case) -> TimeOptions {
-        TimeOptions {
-            clock: case.is_virtual().then_some(ClockKind::Virtual),
-            traced: case.traced,
-            init_timeout: case.init_timeout,
-        }
-    }
-
     pub(in crate::command) fn to_case(&self) -> Case {
         Case {
             clock: self.clock,

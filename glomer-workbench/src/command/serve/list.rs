@@ -10,7 +10,7 @@ use glomer_test::internal::judge::ending::{Ending, Reader};
 use glomer_test::internal::stored::folder::SMALLEST;
 use glomer_test::internal::stored::summary::RunSummary;
 use jiff::ZonedDateTime;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::responses::document;
 use crate::command::stored::{self, has_related, live};
@@ -84,7 +84,7 @@ impl ListedRun {
         self.summary.verdict.as_deref().unwrap_or("no results")
     }
 
-    fn checkbox(&self) -> Markup {
+    fn checkbox(&self) -> Html {
         html! { input.choose type="checkbox" form="compare" name="run" value=(self.path) title="Compare this run" aria-label="Compare this run"; }
     }
 
@@ -221,7 +221,7 @@ impl Choice {
         runs: &[ListedRun],
         choices: impl Iterator<Item = Choice>,
         name: fn(&Choice) -> &str,
-    ) -> Markup {
+    ) -> Html {
         html! {
             p.choices {
                 @for choice in choices {
@@ -312,7 +312,7 @@ fn group_failures<'a>(runs: impl Iterator<Item = &'a ListedRun>) -> Vec<Vec<&'a 
 }
 
 /// Returns the entry for runs that differ only in their seeds.
-fn card(runs: &[&ListedRun]) -> Markup {
+fn card(runs: &[&ListedRun]) -> Html {
     let run = runs[0];
     let RunSummary {
         reason,
@@ -359,7 +359,7 @@ fn card(runs: &[&ListedRun]) -> Markup {
 }
 
 /// Returns the runs of an entry after its first one.
-fn others(runs: &[&ListedRun]) -> Markup {
+fn others(runs: &[&ListedRun]) -> Html {
     let stored = &runs[1..];
     let unstored: usize = runs.iter().map(|run| run.unstored as usize).sum();
     html! {

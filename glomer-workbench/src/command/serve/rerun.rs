@@ -8,6 +8,7 @@ use glomer_engine::faults::MessageChange;
 use glomer_engine::internal::Workloads;
 use glomer_test::internal::case::Case;
 use glomer_test::internal::case::rules::{Role, Rules};
+use glomer_test::internal::inquiry::Detail;
 use glomer_test::internal::inquiry::locked;
 use glomer_test::internal::report::summary::Summary;
 use glomer_test::internal::stored::folder::SCHEDULE;
@@ -140,7 +141,7 @@ pub(super) fn run(
     }
     let mut saver = Saver::new(&job);
     let mut search = job.search(Summary::default(), true);
-    search.expects_page = &|_| true;
+    search.detail = Detail::States;
     let ended = search.run(0..1, &|_| job.input(seed), &mut |mut event| {
         saver.follow(&mut event)
     });

@@ -8,7 +8,7 @@ use hyper::header::{
     ALLOW, CONTENT_SECURITY_POLICY, CONTENT_TYPE, HeaderValue, LOCATION, REFRESH,
     X_CONTENT_TYPE_OPTIONS,
 };
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 
 use super::http::{Body, Response};
 use crate::report::{self, address};
@@ -16,7 +16,7 @@ use crate::report::{self, address};
 const STYLE: &str = include_str!("serve.css");
 
 /// Returns a page of the server itself.
-pub(super) fn document(title: &str, main: &Markup) -> String {
+pub(super) fn document(title: &str, main: &Html) -> String {
     let page = html! {
         (DOCTYPE)
         html lang="en" {
@@ -25,7 +25,7 @@ pub(super) fn document(title: &str, main: &Markup) -> String {
                 meta name="viewport" content="width=device-width, initial-scale=1";
                 meta name="color-scheme" content="light dark";
                 title { "glomer: " (title.to_lowercase()) }
-                style { (PreEscaped(report::STYLE)) (PreEscaped(STYLE)) }
+                style { (Html::from_already_escaped_const(report::STYLE)) (Html::from_already_escaped_const(STYLE)) }
             }
             body {
                 header {

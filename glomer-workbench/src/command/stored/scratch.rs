@@ -3,8 +3,6 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use tempfile::TempDir;
-
 use crate::drivers::folders::TempFolder;
 
 /// A folder in the temporary directory. When this value is dropped, the folder is deleted, and so
@@ -20,10 +18,10 @@ impl Scratch {
     /// # Errors
     /// If the temporary directory is not writable.
     pub(crate) fn new() -> io::Result<Scratch> {
-        let outer = TempDir::with_prefix("glomer-")?;
+        let outer = TempFolder::new()?;
         Ok(Scratch {
             folder: outer.path().join("logs"),
-            _outer: TempFolder(outer),
+            _outer: outer,
         })
     }
 

@@ -35,9 +35,9 @@ impl Job<'_> {
                 }
             }
             Event::NewKind {
-                trial,
+                report,
                 shrinks: true,
-            } => self.progress.print(&fitted(announcement(trial))),
+            } => self.progress.print(&fitted(announcement(report))),
             Event::Shrinking(headway) => self.progress.set_activity(headway.to_string()),
             _ => {}
         }

@@ -112,7 +112,7 @@ impl Job<'_> {
     }
 
     /// Stores a run. Returns its folder, and where it differs from its original run.
-    pub(super) fn store(&self, report: &mut Report) -> io::Result<(PathBuf, Option<String>)> {
+    pub(crate) fn store(&self, report: &mut Report) -> io::Result<(PathBuf, Option<String>)> {
         let dir = match &self.logs {
             Logs::InStore(dir) => locked(dir).clone(),
             Logs::Temporary(_) => self.create_dir(&report.case)?,

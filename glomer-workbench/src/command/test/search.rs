@@ -62,9 +62,12 @@ pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Re
         ended.and_then(|last| search.strength(&job.case, last.as_ref(), seeds.indices(), &inputs));
     job.progress.clear();
     let strength = strength.inspect_err(|_| printer.flush())?;
-    let summary = search.summary().clone();
+    let mut summary = search.summary().clone();
     if summary.tally.is_interrupted {
         job.progress.print_always(&fitted(interruption(&summary)));
+        // Ctrl-C is how a search without a limit ends, so it lacks no run.
+        summary.tally.is_interrupted = false;
+        summary.tally.is_interrupted = seeds.has_limit() || summary.ending() != Ending::Valid;
     }
     job.progress
         .print_always(&fitted(totals(&summary, took).join("\n")));

@@ -43,10 +43,9 @@ pub(super) fn selected(options: &Selection, scheduled: Option<u64>) -> io::Resul
 /// Returns the indices to run. Without a limit, they end when standard output is closed. With one,
 /// the exit code still covers all runs.
 pub(super) fn while_wanted(seeds: &Seeds) -> impl Iterator<Item = u64> {
-    let has_limit = seeds.total().is_some() || seeds.time.is_some();
     seeds
         .in_time()
-        .take_while(move |index| *index == 0 || has_limit || !is_output_closed())
+        .take_while(|index| *index == 0 || seeds.has_limit() || !is_output_closed())
 }
 
 /// Reads a file with one seed per line. A `#` starts a comment.

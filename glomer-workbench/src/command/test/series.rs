@@ -3,6 +3,7 @@
 use std::io;
 
 use glomer_test::internal::case::NEIGHBOURS;
+use glomer_test::internal::inquiry::Detail;
 use glomer_test::internal::judge::Ending;
 use glomer_test::internal::report::blocks::Blocks;
 use glomer_test::internal::report::summary::Summary;
@@ -22,7 +23,7 @@ pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Re
         Summary::allowing_unreached(&selection.allow_unreached),
         selection.until_failure,
     );
-    search.expects_page = &|_| true;
+    search.detail = Detail::States;
     let mut series = Series {
         saver: Saver::new(job),
         // A search draws settings that its seed alone does not reproduce, and remote nodes keep the

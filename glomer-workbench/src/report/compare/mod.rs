@@ -10,7 +10,7 @@ use std::path::Path;
 use glomer_checkers_core::internal::listed;
 use glomer_engine::faults::MessageChange;
 use glomer_test::internal::stored::folder;
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 
 use super::{PageData, ReportInput, STYLE, lamport, links, playback};
 
@@ -125,7 +125,7 @@ fn page_of(
                 meta name="color-scheme" content="light dark";
                 meta http-equiv="Content-Security-Policy" content=(super::screen::POLICY);
                 title { (title) " · glomer" }
-                style { (PreEscaped(STYLE)) (PreEscaped(playback::STYLE)) (PreEscaped(COMPARE_STYLE)) }
+                style { (Html::from_already_escaped_const(STYLE)) (Html::from_already_escaped_const(playback::STYLE)) (Html::from_already_escaped_const(COMPARE_STYLE)) }
             }
             body {
                 header {
@@ -153,14 +153,14 @@ fn page_of(
                 }
                 @for data in &data { (data) }
                 script src=(links::FILE) {}
-                script { (PreEscaped(lamport::READER)) (PreEscaped(playback::SCRIPT)) (PreEscaped(SCRIPT)) }
+                script { (Html::from_already_escaped_const(lamport::READER)) (Html::from_already_escaped_const(playback::SCRIPT)) (Html::from_already_escaped_const(SCRIPT)) }
             }
         }
     };
     Ok((page.into_string(), said))
 }
 
-fn heading(run: &ComparedRun<'_>) -> Markup {
+fn heading(run: &ComparedRun<'_>) -> Html {
     let results = run.input.results;
     let verdict = run.input.verdict();
     html! {

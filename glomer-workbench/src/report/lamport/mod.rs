@@ -23,7 +23,7 @@ use glomer_runtime::driver::{is_client, is_service};
 use glomer_test::internal::explanation::index::journal_body::JournalBody;
 use glomer_test::internal::explanation::trail::{Event, Row};
 use glomer_test::internal::stored::page_input::{FailedTurn, ReportInput, TurnFailure};
-use maud::{Markup, PreEscaped, html};
+use maud::{Html, html};
 use serde::Serialize;
 
 use self::node_events::NodeEvent;
@@ -344,7 +344,7 @@ impl Diagram {
     }
 
     /// Returns the HTML, which the scripts fill.
-    pub(super) fn view(&self) -> Markup {
+    pub(super) fn view(&self) -> Html {
         let mut colours = vec![
             (Swatch::Line, "server", "node"),
             (Swatch::Line, "client", "client"),
@@ -369,7 +369,7 @@ impl Diagram {
             }
             div.scroll.lamport-view tabindex="0" aria-label="Sequence diagram" {
                 div.names aria-hidden="true" {}
-                svg.lamport xmlns="http://www.w3.org/2000/svg" { style { (PreEscaped(STYLE)) } g {} }
+                svg.lamport xmlns="http://www.w3.org/2000/svg" { style { (Html::from_already_escaped_const(STYLE)) } g {} }
             }
             div.status {
                 (legend::view(&colours))
@@ -385,7 +385,7 @@ impl Diagram {
     }
 
     /// Returns the note on the events that the page leaves out.
-    fn limits(&self) -> Markup {
+    fn limits(&self) -> Html {
         html! {
             p.note {
                 @if self.kept < self.events {
@@ -405,10 +405,10 @@ impl Diagram {
     }
 
     /// Returns the data for the scripts, in elements whose ids have this prefix.
-    pub(super) fn data(&self, prefix: &str) -> Markup {
+    pub(super) fn data(&self, prefix: &str) -> Html {
         html! {
-            script id={ (prefix) "messages-head" } type="application/json" { (PreEscaped(&self.head)) }
-            script id={ (prefix) "messages-part" } type="application/json" { (PreEscaped(json(&self.first))) }
+            script id={ (prefix) "messages-head" } type="application/json" { (Html::from_already_escaped(self.head.clone())) }
+            script id={ (prefix) "messages-part" } type="application/json" { (Html::from_already_escaped(json(&self.first))) }
         }
     }
 }

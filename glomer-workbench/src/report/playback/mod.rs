@@ -11,7 +11,7 @@ mod opening;
 mod scene;
 mod states;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 pub(super) use self::changed_fields::anchor as step_anchor;
 pub(super) use self::opening::Opening;
@@ -37,7 +37,7 @@ pub(super) const STYLE: &str = include_str!("playback.css");
 const SVG: &str = "http://www.w3.org/2000/svg";
 
 /// Returns the timeline with the buttons of the player. `marked` says what its orange marks mean.
-pub(super) fn controls(marked: &str) -> Markup {
+pub(super) fn controls(marked: &str) -> Html {
     html! {
         div.controls {
             div.buttons {
@@ -69,12 +69,12 @@ pub(super) fn controls(marked: &str) -> Markup {
 }
 
 /// Returns the picture of the cluster.
-pub(super) fn stage() -> Markup {
+pub(super) fn stage() -> Html {
     html! { svg.stage xmlns=(SVG) role="group" aria-label="The cluster at the selected moment" {} }
 }
 
 /// Returns the legend of [`stage`], and its filter. `marked` says what orange messages mean.
-pub(super) fn stage_legend(marked: &str) -> Markup {
+pub(super) fn stage_legend(marked: &str) -> Html {
     let legend = legend::view(&[
         (Swatch::Dot, "server", "between nodes"),
         (Swatch::Dot, "client", "client"),
@@ -90,7 +90,7 @@ pub(super) fn stage_legend(marked: &str) -> Markup {
 }
 
 /// Returns the field for the value to follow.
-pub(super) fn follow() -> Markup {
+pub(super) fn follow() -> Html {
     html! {
         form.follow {
             input type="search" name="value" placeholder="A value, such as 42" aria-label="Follow a value";
@@ -100,7 +100,7 @@ pub(super) fn follow() -> Markup {
 }
 
 /// Returns the box for the path of the followed value.
-pub(super) fn followed() -> Markup {
+pub(super) fn followed() -> Html {
     html! {
         div.followed {
             output {}
@@ -115,7 +115,7 @@ pub(super) fn followed() -> Markup {
 }
 
 /// Returns the box for the details of the selected moment.
-pub(super) fn inspector() -> Markup {
+pub(super) fn inspector() -> Html {
     html! {
         div.inspector {
             div.operation-now {}
@@ -139,7 +139,7 @@ pub(super) fn inspector() -> Markup {
 }
 
 /// Returns the box for the operations of clients as bars.
-pub(super) fn bars() -> Markup {
+pub(super) fn bars() -> Html {
     html! {
         div.scroll.bars tabindex="0" aria-label="Operations of clients" {
             div.processes {}

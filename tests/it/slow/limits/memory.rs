@@ -416,3 +416,75 @@ fn a_run_that_is_too_large_causes_a_warning_at_its_start() {
         assert!(text.contains(said), "{text}");
     }
 }
+
+mod child {
+    use glomer_runtime::prelude::*;
+    use glomer_runtime::sim::secs;
+    use glomer_test::Test;
+    use glomer_test::workloads::GSet;
+
+    #[derive(Default)]
+    struct Set(Vec<u64>);
+
+    #[handlers]
+    impl Set {
+        #[handler("add")]
+        fn add(&mut self, element: u64) {
+            self.0.push(element);
+        }
+
+        /// With `LOSES`, the first value gets lost at the very end.
+        #[handler("read", reply = "value")]
+        fn read(&self, cx: &Context) -> &[u64] {
+            &self.0[usize::from(cx.now() > secs(105) && std::env::var_os("LOSES").is_some())..]
+        }
+    }
+
+    #[test]
+    #[ignore = "child"]
+    fn has_a_long_history() {
+        let test = Test::new(GSet::default())
+            .nodes(1)
+            .rate(100.0)
+            .time_limit(secs(100));
+        let tests = test.seeds([7]).shrink(secs(0)).run::<Set>();
+        if let Some(failed) = tests.refused() {
+            let reads = failed
+                .run
+                .history
+                .0
+                .iter()
+                .rev()
+                .skip(100)
+                .filter(|op| op.f == "read");
+            let longest = reads.filter_map(|op| Some(op.value.as_seq()?.len())).max();
+            assert!(longest > Some(4_000), "{longest:?}");
+            return println!("the failed run is whole");
+        }
+        let status = std::fs::read_to_string("/proc/self/status").unwrap();
+        let peak = status
+            .lines()
+            .find_map(|line| line.strip_prefix("VmHWM:"))
+            .unwrap();
+        let kib: u64 = peak.trim_end_matches("kB").trim().parse().unwrap();
+        // The whole history has 400 MB.
+        assert!(kib < 250 << 10, "{kib} KiB");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_test_keeps_a_long_history_only_if_its_run_fails() {
+    let child = || glomer_test_support::child("has_a_long_history");
+    let valid = child().output().unwrap();
+    assert!(valid.status.success(), "{valid:?}");
+    let failed = child()
+        .arg("--nocapture")
+        .env("LOSES", "1")
+        .output()
+        .unwrap();
+    assert!(
+        String::from_utf8_lossy(&failed.stdout).contains("the failed run is whole"),
+        "{failed:?}"
+    );
+}

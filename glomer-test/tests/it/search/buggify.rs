@@ -1,0 +1,37 @@
+//! A search takes the rare paths that a node marks.
+
+use glomer_runtime::prelude::*;
+use glomer_runtime::sim::secs;
+use glomer_test::verdict::Validity;
+use serde_json::Value;
+
+use super::echoes;
+
+#[derive(Debug, Default)]
+struct Rare;
+
+#[handler("echo", reply = "echo")]
+fn echo(_: &Rare, cx: &Context, echo: Value) -> Value {
+    cx.buggify("harmless");
+    if cx.buggify("lies") {
+        "a lie".into()
+    } else {
+        echo
+    }
+}
+
+#[test]
+fn some_seeds_take_a_path_in_some_calls_and_the_smallest_run_names_only_that_site() {
+    let test = echoes().rate(50.0).time_limit(secs(4)).seeds(0..30);
+    let tests = test.clone().keep_going().run::<Rare>();
+    assert!((5..25).contains(&tests.count(Validity::False)), "{tests}");
+    let smallest = &tests.smallest().unwrap().schedule;
+    assert_eq!(Vec::from_iter(smallest.choices.keys()), ["lies"]);
+    assert_eq!(smallest.operations.len(), 1);
+
+    let replay = echoes().seeds([smallest.seed]).schedule(smallest.clone());
+    assert!(replay.run::<Rare>().refused().is_some());
+    test.choose("lies", format_args!("off"))
+        .run::<Rare>()
+        .assert_valid();
+}
