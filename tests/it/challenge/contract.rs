@@ -274,9 +274,9 @@ fn in_real_time_a_probe_that_can_only_give_a_caveat_is_not_retried_for_long() {
     );
     let (code, text) = sandbox.glomer(&test);
     assert!(code == Some(0) && text.contains("Valid, but "), "{text}");
-    // The pause between two tries is at most 1.5 s, so the usual 30 s have more than 20 tries for each node.
+    // On an idle machine, the probes have 65 operations, and would have over 110 with the usual 30 s.
     let tries = sandbox.kept("probes.edn").matches(":type :invoke").count();
-    assert!(tries < 0, "{tries} tries");
+    assert!(tries < 90, "{tries} tries");
 }
 
 /// n0 owns all logs, and each node keeps the commits of its own clients.

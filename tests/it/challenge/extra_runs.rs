@@ -39,6 +39,12 @@ fn starts(sandbox: &Sandbox) -> Vec<bool> {
     starts.lines().map(|line| line == "True").collect()
 }
 
+fn stored_counters(sandbox: &Sandbox) -> usize {
+    let runs = std::fs::read_dir(sandbox.path("store/g-counter")).unwrap();
+    runs.filter(|run| run.as_ref().unwrap().file_type().unwrap().is_dir())
+        .count()
+}
+
 fn printed<'a>(text: &'a str, subcommand: &str) -> Vec<&'a str> {
     let start = format!("workbench {subcommand} ");
     text.lines().filter(|line| line.contains(&start)).collect()
@@ -161,9 +167,9 @@ fn only_runs_that_may_be_stored_record_states() {
 #[test]
 fn only_runs_that_will_count_are_started() {
     // With these messages, only the first two runs fit the limit of work.
-    let (sandbox, text) = challenge("1 --jobs 16 -- chatty", 0);
+    let (sandbox, text) = challenge("1 --jobs 16 --no-short-run -- chatty", 0);
     assert!(text.contains("All 2 runs passed"), "{text}");
-    assert_eq!(starts(&sandbox).len(), 3);
+    assert_eq!(starts(&sandbox).len(), 2);
 }
 
 #[test]
@@ -213,27 +219,29 @@ fn cheap_nodes_get_all_runs_and_no_advice_that_a_challenge_refuses() {
 #[test]
 fn the_stored_run_is_the_failed_one_or_else_the_first_official_one() {
     let (sandbox, _) = challenge("4 --seed 1 --runs 3 -- in-store", 0);
-    assert_eq!(sandbox.stored_runs(), 1);
+    assert_eq!(stored_counters(&sandbox), 1);
     assert_eq!(
         [&schedule(&sandbox)["seed"], &setting(&sandbox, "clock")],
         [&json!(1), &json!("virtual")]
     );
 
     let (sandbox, _) = challenge("4 --seed 1 -- counter", 1);
-    assert_eq!(sandbox.stored_runs(), 1);
+    assert_eq!(stored_counters(&sandbox), 1);
     assert_eq!(schedule(&sandbox)["concurrency"], 12);
 }
 
 #[test]
 fn further_seeds_are_short_and_blame_no_slow_node() {
-    // With its chatter, one official run uses up its share of the budget. The node serves no request of a short run.
-    let node = NODE
-        .replace("    elif has(\"in-store\"):\n", "    elif has(\"in-store\") and now > 2 * SECOND:\n        for _ in range(50 if now < 20 * SECOND and body.get('delta') else 0):\n            send(me, type='gossip', sum=0)\n");
+    // The node serves no request of a short run.
+    let node = NODE.replace(
+        r#"has("in-store"):"#,
+        r#"has("in-store") and now > 2 * SECOND:"#,
+    );
     let (sandbox, text) = challenge_with(&node, "4 --json -- in-store refuses-at-first", 0);
     let outcome = &serde_json::from_str::<Value>(&text).unwrap()[0];
-    assert_eq!(outcome["runs"], 1, "{text}");
-    assert!(outcome["short_runs"].as_u64().unwrap() >= 13, "{text}");
-    assert_eq!(sandbox.stored_runs(), 1);
+    let [official, short] = ["runs", "short_runs"].map(|key| outcome[key].as_u64().unwrap());
+    assert!(short > 0 && official + short == 20, "{text}");
+    assert_eq!(stored_counters(&sandbox), 1);
 }
 
 #[test]

@@ -68,7 +68,7 @@ fn a_replay_is_exact_and_says_so_and_with_runs_it_also_tries_stretched_times() {
     sandbox.script(&format!(
         "#!/usr/bin/env python3\nimport json, sys, time{FORGETS_LATE_VALUES}"
     ));
-    let schedule = r#"{"shrunk": true, "workload": "g-set", "seed": 1, "nodes": ["n0"], "concurrency": 1,
+    let schedule = r#"{"workload": "g-set", "seed": 1, "nodes": ["n0"], "concurrency": 1,
         "time-limit": 1.1, "arguments": ["--clock", "virtual", "--probes", "false"],
         "operations": [{"thread": 0, "at": 1.0, "f": "add", "value": "1"}], "faults": []}"#;
     sandbox.write("lost.json", schedule);
@@ -85,6 +85,35 @@ fn a_replay_is_exact_and_says_so_and_with_runs_it_also_tries_stretched_times() {
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains("(times stretched by "), "{text}");
     assert!(!text.contains("add --runs"), "{text}");
+}
+
+#[test]
+fn a_whole_run_of_a_smallest_schedule_is_shrunk_and_its_command_repeats_it() {
+    if !glomer_test_support::has_tracer() {
+        return;
+    }
+    let sandbox = Sandbox::new(GLOMER);
+    sandbox.script(&format!(
+        "#!/usr/bin/env python3\nimport json, sys, time{FORGETS_LATE_VALUES}"
+    ));
+    let schedule = r#"{"version": 15, "workload": "g-set", "seed": 1, "nodes": ["n0"], "concurrency": 1,
+        "time-limit": 0.2, "settings": {"clock": "virtual", "probes": "false", "rate": "10"},
+        "shrunk": true, "shrunk-from": {"nodes": ["n0"], "concurrency": 2, "time-limit": 3},
+        "operations": [{"thread": 0, "at": 0.1, "f": "add", "value": "1"}], "faults": []}"#;
+    sandbox.write("lost.json", schedule);
+    let (code, text) =
+        sandbox.glomer("test --bin node.py --schedule lost.json --runs 8 --until-failure");
+    assert_eq!(code, Some(1), "{text}");
+
+    let stored =
+        |file: &str| serde_json::from_str::<serde_json::Value>(&sandbox.kept(file)).unwrap();
+    let smallest = stored("smallest/schedule.json");
+    assert_eq!(stored("schedule.json")["time-limit"], 3.0);
+    assert_eq!(smallest["shrunk-from"]["concurrency"], 2);
+    assert!(smallest["operations"][0]["at"].as_f64().unwrap() > 1.0);
+    let (code, text) =
+        sandbox.glomer("test --bin node.py --schedule store/latest/smallest/schedule.json");
+    assert_eq!(code, Some(1), "{text}");
 }
 
 /// Sends each value to n0 to n24, whatever the cluster has.

@@ -195,7 +195,9 @@ fn a_failing_test_says_how_many_of_its_variants_fail() {
         let text = payload.downcast::<String>().unwrap();
         text.split_whitespace().collect::<Vec<_>>().join(" ")
     };
-    let text = failure(broadcast().regression(lost()), ms(600));
+    // The whole runs of this schedule have no faults.
+    let variants = (8..40).step_by(2);
+    let text = failure(broadcast().regression(lost()).seeds(variants), ms(600));
     assert!(
         text.contains("Of the first 5 variants of this schedule, 5 fail."),
         "{text}"

@@ -357,6 +357,8 @@ fn a_fault_outlasts_a_write_that_does_not_end_by_five_seconds_at_most() {
         "faults": [{"fault": "loss", "value": "nil", "begin": 0.1, "end": 1, "effects": [{"loss": 0.5}]}],
         "triggers": [{"begin": 0.5, "end": 0.52}]}"#;
     let test = Test::new(GCounter)
+        .probes(false)
+        .recovery_time(secs(0))
         .client_timeout(secs(60))
         .choose("delay", 30_000);
     let [replayed] = &schedules(test.schedule(Schedule::from_json(schedule).unwrap()))[..] else {

@@ -36,12 +36,10 @@ impl Series<'_> {
         report.set_caveat(if run.outcome.done {
             run.outcome.caveat.clone()
         } else {
-            Some(format!(
-                "a later run of challenge {} did not pass",
-                self.challenge.name
-            ))
+            Some(format!("challenge {} was interrupted", self.challenge.name))
         });
         self.name_challenge(&job, Purpose::Official, report.seed);
+        warn_of_unrepeatable(&report, &job.progress);
         let (dir, _) = job.store(&mut report)?;
         self.finish(&job, &report, &dir, &mut run)?;
         Ok(run)

@@ -14,7 +14,7 @@ use super::Args;
 use super::short_run::is_rejected;
 use super::table::{Challenge, Sequel};
 
-/// The work of all stages, as [time](glomer_test::internal::inquiry::Lab::cost). Nodes in Go take twice as long for it.
+/// The work of all stages, in the unit of `Lab::cost`. Nodes in Go take twice as long for it.
 pub(super) const BUDGET: Duration = Duration::from_millis(7_500);
 
 /// Maximum number of seeds in virtual time, unless the user gives a number.

@@ -92,21 +92,21 @@ const NODES: [Node; 12] = [
     node!("broadcast", "challenge 3c"),
     node!(
         "g-set",
-        "test -w g-set --node-count 3 --time-limit 20 --rate 10 --nemesis partition"
+        "test -w g-set --node-count 3 --time-limit 20 --rate 10 --nemesis partition --clock virtual"
     ),
     node!("g-counter", "challenge 4"),
     node!(
         "pn-counter",
-        "test -w pn-counter --node-count 3 --time-limit 20 --rate 100 --nemesis partition"
+        "test -w pn-counter --node-count 3 --time-limit 20 --rate 100 --nemesis partition --clock virtual"
     ),
     node!(
         "lin-kv",
-        "test -w lin-kv --node-count 3 --concurrency 2n --time-limit 20 --rate 30"
+        "test -w lin-kv --node-count 3 --concurrency 2n --time-limit 20 --rate 30 --clock virtual"
     ),
     node!("kafka", "challenge 5a"),
     node!(
         "txn-list-append",
-        "test -w txn-list-append --node-count 1 --concurrency 2n --time-limit 20 --rate 100"
+        "test -w txn-list-append --node-count 1 --concurrency 2n --time-limit 20 --rate 100 --clock virtual"
     ),
     node!("txn-rw-register", "challenge 6a"),
     Node {
@@ -123,7 +123,7 @@ const NODES: [Node; 12] = [
             ),
             (EXAMPLE, include_str!("custom/glomer.rs")),
         ],
-        run: Some("test -w tickets --node-count 3 --time-limit 10 --rate 50"),
+        run: Some("test -w tickets --node-count 3 --time-limit 10 --rate 50 --clock virtual"),
     },
     Node {
         workload: "replica",
@@ -209,9 +209,7 @@ pub fn run(args: &Args) -> io::Result<ExitCode> {
     };
     // If the crate has the name of another challenge, a sibling in its workspace may run instead.
     let package = workspace.map_or(String::new(), |_| format!(" --package {name}"));
-    let run = node
-        .run
-        .map(|run| format!("{glomer} {run} --clock virtual{package}"));
+    let run = node.run.map(|run| format!("{glomer} {run}{package}"));
     let steps = steps(run, has_alias);
     write(
         folder,

@@ -108,7 +108,7 @@ pub struct Selection {
     /// Run until a run fails, or until the number of --runs is reached
     ///
     /// Without --runs and --search-time, the search also ends at Ctrl-C, or when the reader of its output is gone.
-    /// Its verdict is then that of the runs so far.
+    /// In virtual time, its verdict is then that of the runs so far.
     #[arg(long)]
     #[arg(help_heading = "Seeds and searches")]
     pub until_failure: bool,
