@@ -56,7 +56,7 @@ jobs:
       - uses: Swatinem/rust-cache@v2
       - run: cargo check --locked --workspace --all-targets --features glomer-test/logs,glomer-test/seeded-hashes
       # This job installs no browser, so tests may be skipped.
-      - run: CI=false cargo test-all --locked --no-fail-fast
+      - run: cargo test-all --locked --no-fail-fast
       - run: cargo glomer challenge all
       - uses: actions/upload-artifact@v7
         if: failure()

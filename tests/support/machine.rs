@@ -30,10 +30,13 @@ pub fn skip(reason: &str) {
 /// Like [`skip`], for something that the scripts in `.ci` provide.
 ///
 /// # Panics
-/// With `CI=true`.
+/// With `FORBID_SKIPS=true`, which these scripts set.
 pub fn skip_unless_ci(reason: &str) {
-    let is_ci = env::var_os("CI").is_some_and(|value| value == "true");
-    assert!(!is_ci, "CI=true forbids skipping this test, but {reason}");
+    let is_ci = env::var_os("FORBID_SKIPS").is_some_and(|value| value == "true");
+    assert!(
+        !is_ci,
+        "FORBID_SKIPS=true forbids skipping this test, but {reason}"
+    );
     skip(reason);
 }
 

@@ -182,7 +182,7 @@ fn a_skip_is_visible_and_a_missing_tool_fails_in_ci() {
     for is_ci in [false, true] {
         let output = glomer_test_support::again()
             .env("MISSING_TOOL", "no-such-tool")
-            .env("CI", is_ci.to_string())
+            .env("FORBID_SKIPS", is_ci.to_string())
             .output()
             .unwrap();
         let skips = |reason| stderr(&output).contains(&format!("SKIPPED {NAME}: {reason}"));

@@ -36,6 +36,10 @@ fn the_scripts_share_their_builds_with_plain_cargo_commands() {
         let variables = stdout(&output);
         let settings = Vec::from_iter(variables.lines().filter(is_setting));
         assert_eq!(settings, expected.as_slice());
+        assert!(
+            variables.lines().any(|line| line == format!("CI={ci}")),
+            "{variables}"
+        );
     }
 }
 

@@ -34,7 +34,7 @@ impl Server {
     ///
     /// # Panics
     ///
-    /// Panics without a nats-server if `CI=true`.
+    /// Panics without a nats-server if `FORBID_SKIPS=true`.
     pub fn start() -> Option<Self> {
         Self::with(&[])
     }

@@ -68,9 +68,9 @@ fn check_test(trial: &Trial<'_>, tally: &mut Tally) {
     case.set("clock", "virtual");
     case.set("delivery", trial.case.get("delivery").unwrap_or("on-time"));
     case.set("jobs", pick(&trial.rng("jobs"), "1 2 3"));
-    if case.options.remove("keep-going").is_none() {
-        case.set("until-failure", "");
-    }
+    // A test that keeps going still stores only its first failure.
+    case.options.remove("keep-going");
+    case.set("until-failure", "");
     case.set("no-shrink", "");
     case.options.remove("shrink-limit");
     let test = trial

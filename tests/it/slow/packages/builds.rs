@@ -35,7 +35,7 @@ fn glomer_in(folder: &Path, args: &str) -> Command {
 fn the_first_verdict_builds_only_the_node() {
     let dir = tempfile::tempdir().unwrap();
     let printed = create_without_alias(dir.path(), "broadcast");
-    let first = "challenge 3c --clock virtual";
+    let first = "challenge 3c";
     let steps = format!("  cd node\n  glomer {first}\n  cargo test\n");
     assert!(printed.ends_with(&steps), "{printed}");
 
