@@ -25,6 +25,9 @@ fn echo(state: &mut State, cx: &Context, echo: Value) -> Value {
     if has("random") {
         cx.log(RandomState::new().hash_one(0));
     }
+    if has("rare") && (0..100).any(|_| cx.buggify("slow_path")) {
+        cx.log(format_args!("rare path at {} s", cx.now().as_secs()));
+    }
     if has("options") && cx.choose("lies", [false, true]) {
         return "a lie".into();
     }

@@ -247,14 +247,16 @@ impl Log {
         applied: u64,
         needed: u64,
     ) {
+        // A search seldom has enough operations for the usual interval.
+        let is_early = self.refused == 0 && cx.buggify("early_snapshot");
+        let interval = if is_early { 0 } else { M::SNAPSHOT_INTERVAL };
         let base = needed
             .max(applied.saturating_sub(MAX_KEPT))
-            .min(applied.saturating_sub(M::SNAPSHOT_INTERVAL));
-        if base.saturating_sub(self.base.index.max(self.refused)) <= M::SNAPSHOT_INTERVAL {
+            .min(applied.saturating_sub(interval));
+        if base.saturating_sub(self.base.index.max(self.refused)) <= interval {
             return;
         }
-        if M::SNAPSHOT_INTERVAL >= DEFAULT_SNAPSHOT_INTERVAL && self.applied_bytes < self.due_bytes
-        {
+        if interval >= DEFAULT_SNAPSHOT_INTERVAL && self.applied_bytes < self.due_bytes {
             return;
         }
         let json = match snapshot::take(replica) {

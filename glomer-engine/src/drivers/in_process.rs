@@ -301,6 +301,9 @@ impl VirtualNodes for InProcess<'_> {
     }
 
     fn between_rounds(&mut self, now: Duration, engine: &mut Engine) {
+        if engine.is_load_over() {
+            self.host.end_load();
+        }
         if self.aims_faults {
             engine.aim_faults(&self.host);
         }

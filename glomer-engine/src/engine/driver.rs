@@ -115,6 +115,11 @@ impl Engine {
         }
     }
 
+    /// Returns whether clients have started their last operation of the load phase.
+    pub fn is_load_over(&self) -> bool {
+        !matches!(self.phase, Phase::Starting | Phase::SettingUp | Phase::Load)
+    }
+
     /// Returns whether the run waits at the end of the recovery time, and lets it continue.
     pub fn continue_after_recovery(&mut self, now: Duration) -> bool {
         matches!(self.phase, Phase::Recovering(until) if until <= now)

@@ -191,7 +191,7 @@ impl<S> Shared<S> {
     /// So take `&mut S` to change a `Mutex` or an atomic.
     ///
     /// Each change runs the `find` of every waiting handler. So the time to serve all waiting handlers grows
-    /// with the square of their number: about 2 s for 5,000. Where more than a thousand wait, give each its own
+    /// with the square of their number. Where more than a thousand wait, give each its own
     /// [`Waker`] or channel instead.
     ///
     /// Dropping the future ends the wait. It loses no value, because it completes as soon as `find`

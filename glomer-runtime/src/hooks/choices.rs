@@ -1,6 +1,6 @@
 //! The options of nodes whose values a search draws.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::fmt::{self, Debug};
 
@@ -62,6 +62,9 @@ impl Context {
     /// values `off`, `1%`, `5%` and `25%`. So the schedule keeps it, shrinking tries to turn it off, and a smallest run
     /// names only the sites that it needs.
     ///
+    /// Like faults, rare paths end with the load of a run. So a path may keep the node from serving for as long as
+    /// the node takes it.
+    ///
     /// ```
     /// use glomer_runtime::prelude::*;
     ///
@@ -86,7 +89,9 @@ impl Context {
     pub fn buggify(&self, site: &str) -> bool {
         // Half of the seeds leave a site off. The shares suit sites in a frequent timer, and in a rare handler.
         let Share(percent) = self.choose(site, [0, 0, 0, 1, 5, 25].map(Share));
-        percent > 0 && self.rng().below(100) < percent
+        let choices = self.core.hooks.choices.get();
+        let has_load = choices.is_some_and(|choices| !choices.is_load_over.get());
+        has_load && percent > 0 && self.rng().below(100) < percent
     }
 }
 
@@ -136,13 +141,14 @@ pub struct Chosen {
 pub(crate) struct Choices {
     chooser: Chooser,
     made: RefCell<BTreeMap<String, Chosen>>,
+    pub(crate) is_load_over: Cell<bool>,
 }
 
 impl Choices {
     pub(crate) fn new(chooser: Chooser) -> Choices {
         Choices {
             chooser,
-            made: RefCell::default(),
+            ..Choices::default()
         }
     }
 

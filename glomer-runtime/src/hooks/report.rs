@@ -48,6 +48,10 @@ impl TurnReporter {
         reporter
     }
 
+    pub(crate) fn note_load(&self, is_over: bool) {
+        self.choices.is_load_over.set(is_over);
+    }
+
     /// Takes what the hooks have recorded since the last call.
     pub(crate) fn report(&mut self, node: &AnyNode) -> TurnReport<'_> {
         let mut chosen = self.choices.made();

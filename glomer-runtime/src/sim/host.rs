@@ -240,6 +240,11 @@ impl Host {
         self.choices = Rc::new(Choices::new(chooser));
     }
 
+    /// Makes each site of [`buggify`](crate::Context::buggify) false from now on.
+    pub fn end_load(&self) {
+        self.choices.is_load_over.set(true);
+    }
+
     /// Returns the time that a node sees. It is zero until the first turn after a restart.
     pub(super) fn time_of(&self, now: Duration, node: usize) -> Duration {
         let member = &self.members[node];

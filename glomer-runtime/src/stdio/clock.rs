@@ -42,6 +42,8 @@ struct TurnBody {
     #[serde(default)]
     choose: Chooser,
     #[serde(default)]
+    load_over: bool,
+    #[serde(default)]
     sync: bool,
     #[serde(default)]
     draws_by_time: bool,
@@ -145,6 +147,7 @@ pub(super) fn serve(
     let mut lines = Vec::new();
     while let Some(turn) = next_turn(input)? {
         node.record_steps(turn.record, &turn.follow);
+        reporter.note_load(turn.load_over);
         now = now.max(Duration::from_nanos(turn.now).saturating_sub(greeting.origin));
 
         if !turn.crash {

@@ -238,3 +238,19 @@ mod slow {
         assert!(text.contains("the search reached its limit"), "{text}");
     }
 }
+
+#[test]
+fn a_process_takes_rare_paths_only_during_the_load() {
+    let sandbox = Sandbox::new(GLOMER);
+    let (code, text) = test(&sandbox, "--seed 0 --choose slow_path=25% -- rare");
+    assert_eq!(code, Some(0), "{text}");
+    let taken = ["n0", "n1"].map(|node| {
+        sandbox
+            .kept(&format!("node-logs/{node}.log"))
+            .matches("rare path")
+            .count()
+    });
+    let echoes = |file: &str| sandbox.kept(file).matches(":type :ok").count();
+    assert!(echoes("probes.edn") > 0);
+    assert_eq!(taken[0] + taken[1], echoes("history.edn"));
+}

@@ -1,5 +1,7 @@
 //! A search takes the rare paths that a node marks.
 
+use std::time::Duration;
+
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::secs;
 use glomer_test::verdict::Validity;
@@ -18,6 +20,42 @@ fn echo(_: &Rare, cx: &Context, echo: Value) -> Value {
     } else {
         echo
     }
+}
+
+/// Refuses all requests for a second after each rare path, which a frequent timer takes all the time.
+#[derive(Debug, Default)]
+struct Resting {
+    until: Duration,
+}
+
+#[handlers]
+impl Resting {
+    #[every("10ms")]
+    fn tick(&mut self, cx: &Context) {
+        if cx.buggify("rests") {
+            self.until = cx.now() + secs(1);
+        }
+    }
+
+    #[handler("echo", reply = "echo", message = RestingEcho)]
+    fn echo(&self, cx: &Context, echo: Value) -> Result<Value, Error> {
+        if cx.now() < self.until {
+            return Err(Error::temporarily_unavailable("resting"));
+        }
+        Ok(echo)
+    }
+}
+
+#[test]
+fn rare_paths_end_with_the_load_so_that_no_node_is_stuck() {
+    let test = echoes()
+        .choose("rests", format_args!("25%"))
+        .require_progress()
+        .tolerate_unknown();
+    let tests = test
+        .judge(|tested| assert_eq!(tested.run.epilogue.stuck, []))
+        .run::<Resting>();
+    assert_eq!(tests.count(Validity::False), 0, "{tests}");
 }
 
 #[test]

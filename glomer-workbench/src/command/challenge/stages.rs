@@ -14,8 +14,8 @@ use super::Args;
 use super::short_run::is_rejected;
 use super::table::{Challenge, Sequel};
 
-/// The work of all stages, in the unit of `Lab::cost`. Nodes in Go take twice as long for it.
-pub(super) const BUDGET: Duration = Duration::from_millis(7_500);
+/// The work of all stages, in the unit of `Lab::cost`. Nodes in Node.js take over twice as long for it.
+pub(super) const BUDGET: Duration = Duration::from_secs(6);
 
 /// Maximum number of seeds in virtual time, unless the user gives a number.
 const RUNS: u64 = 20;

@@ -172,8 +172,8 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         },
         targets: &[],
         sequel: Some(Sequel::Contention),
-        // A stale read of `seq-kv` shows only in about every third run.
-        min_seeds: 14,
+        // A stale read of `seq-kv` shows in a third of the official runs, and in over half of the short ones.
+        min_seeds: 10,
     },
     Challenge {
         name: "5a",

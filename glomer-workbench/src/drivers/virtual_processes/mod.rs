@@ -117,6 +117,7 @@ fn run_as(
         launch,
         notes: SearchNotes::default(),
         chooser: plan.chooser(),
+        is_load_over: false,
         logs,
         disks,
         crashes: Crashes::new(&plan),

@@ -42,13 +42,14 @@ pub(super) enum Halt {
     Released,
 }
 
-/// What the first turn tells a node.
+/// What a turn tells a node. Only the first one has all of it.
 pub(super) struct Greeting<'a> {
     pub(super) seed: u64,
     pub(super) draws_by_time: bool,
     pub(super) shows_state: bool,
     pub(super) syncs: bool,
     pub(super) chooser: &'a Chooser,
+    pub(super) is_load_over: bool,
 }
 
 /// A node, whether or not it runs.
@@ -155,6 +156,7 @@ impl NodeSlot {
             shows_state,
             syncs,
             chooser,
+            is_load_over,
         } = greeting;
         let is_first_turn = self.turn == 0;
         self.turn += 1;
@@ -192,6 +194,9 @@ impl NodeSlot {
             if *chooser != Chooser::default() {
                 body += &format!(r#","choose":{}"#, serde_json::json!(chooser));
             }
+        }
+        if is_load_over && *chooser != Chooser::default() {
+            body += r#","load_over":true"#;
         }
         if self.disk.is_some() {
             body += &format!(r#","disk_now":{}"#, run_time.as_nanos());

@@ -64,6 +64,7 @@ pub(super) struct ProcessNodes<'a> {
     pub(super) crashes: Crashes,
     pub(super) notes: SearchNotes,
     pub(super) chooser: Chooser,
+    pub(super) is_load_over: bool,
     pub(super) slots: Vec<NodeSlot>,
     /// Nodes by the time at which they are due for a turn, so that a round does not look at all
     /// nodes of a large cluster.
@@ -240,6 +241,7 @@ impl VirtualNodes for ProcessNodes<'_> {
                 shows_state: self.lines.is_some(),
                 syncs: self.crashes.drops_unsynced,
                 chooser: &self.chooser,
+                is_load_over: self.is_load_over,
             };
             slot.begin_turn(now, greeting, outlet.begin_turn(*node));
         }
@@ -305,6 +307,7 @@ impl VirtualNodes for ProcessNodes<'_> {
     }
 
     fn between_rounds(&mut self, now: Duration, engine: &mut Engine) {
+        self.is_load_over = engine.is_load_over();
         if engine.continue_after_recovery(now)
             && let Some(eventually) = &mut self.eventually
             && let Err(error) = eventually.check(
