@@ -59,7 +59,7 @@ def handle(src, body):
         values.append(send(values[0][0], type="read_ok", in_reply_to=values[0][1], value=0))
     if kind == "init":
         nodes = body["node_ids"]
-        for _ in range(50_000 if has("chatty") else 0):
+        for _ in range(40_000 if has("chatty") else 0):
             send(me, type="gossip", sum=0)
         print("starting", file=sys.stderr)
     elif kind == "topology":

@@ -4,7 +4,9 @@ use std::time::Duration;
 
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::secs;
+use glomer_test::Test;
 use glomer_test::verdict::Validity;
+use glomer_test::workloads::UniqueIds;
 use serde_json::Value;
 
 use super::echoes;
@@ -37,24 +39,25 @@ impl Resting {
         }
     }
 
-    #[handler("echo", reply = "echo", message = RestingEcho)]
-    fn echo(&self, cx: &Context, echo: Value) -> Result<Value, Error> {
+    #[handler("generate", reply = "id")]
+    fn generate(&self, cx: &Context) -> Result<u64, Error> {
         if cx.now() < self.until {
             return Err(Error::temporarily_unavailable("resting"));
         }
-        Ok(echo)
+        Ok(cx.rng().next_u64())
     }
 }
 
 #[test]
 fn rare_paths_end_with_the_load_so_that_no_node_is_stuck() {
-    let test = echoes()
-        .choose("rests", format_args!("25%"))
-        .require_progress()
-        .tolerate_unknown();
-    let tests = test
-        .judge(|tested| assert_eq!(tested.run.epilogue.stuck, []))
-        .run::<Resting>();
+    let test = Test::new(UniqueIds).nodes(2).time_limit(secs(3)).seeds([0]);
+    let test = test.choose("rests", format_args!("25%")).require_progress();
+    let test = test.tolerate_unknown().judge(|tested| {
+        assert!(tested.run.history.0.iter().any(|op| op.error.is_some()));
+        assert!(tested.run.epilogue.has_probed);
+        assert_eq!(tested.run.epilogue.stuck, []);
+    });
+    let tests = test.run::<Resting>();
     assert_eq!(tests.count(Validity::False), 0, "{tests}");
 }
 

@@ -358,7 +358,7 @@ fn a_fault_outlasts_a_write_that_does_not_end_by_five_seconds_at_most() {
         "triggers": [{"begin": 0.5, "end": 0.52}]}"#;
     let test = Test::new(GCounter)
         .probes(false)
-        .recovery_time(secs(0))
+        .recovery_time(secs(1))
         .client_timeout(secs(60))
         .choose("delay", 30_000);
     let [replayed] = &schedules(test.schedule(Schedule::from_json(schedule).unwrap()))[..] else {
