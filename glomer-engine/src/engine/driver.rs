@@ -96,6 +96,18 @@ impl Engine {
         }
     }
 
+    /// Ends a run that only looks for lost values, once its nodes have proved to be slow. `time` is that of a late value.
+    pub(super) fn limit_catch_up(&mut self, time: i64) {
+        let waited = Duration::from_nanos(time.abs_diff(self.epilogue.cut.unwrap_or(time)));
+        if let Some(max) = self.plan.experiment.max_catch_up
+            && waited > max
+            && self.epilogue.stuck.is_empty()
+        {
+            let headline = format!("the nodes still caught up after {} s", max.as_secs());
+            self.stop(Problem::without_node(Limit::Work.exceeded(headline)));
+        }
+    }
+
     /// Truncates long results in the history, from this entry on. The schedule needs the values of
     /// invocations.
     pub fn shorten_values(&mut self, from: usize) {

@@ -115,6 +115,7 @@ impl Engine {
                 let node = self.node_name(self.cast.node_index(thread)).to_owned();
                 let time = self.history_time(now);
                 self.epilogue.late = Some(Late { node, lacked, time });
+                self.limit_catch_up(time);
             }
             Some(Outcome::GaveUp { tries, unseen }) => {
                 self.note_miss(thread, answer, tries, unseen)

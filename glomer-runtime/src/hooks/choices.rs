@@ -158,9 +158,11 @@ impl Choices {
         let earlier = made.get(name).map(|chosen| &chosen.value);
         let found: Result<usize, String> = match (self.chooser.values.get(name).or(earlier), self.chooser.seed) {
             (Some(value), _) => position(values, value).ok_or_else(|| {
+                let mut offered = values.to_vec();
+                offered.dedup();
                 format!(
                     "the option `{name}` has the value {value} in this run, but `choose` offers only {}",
-                    values.join(", ")
+                    offered.join(", ")
                 )
             }),
             (None, Some(seed)) => Ok(Rng::named(seed, &["option", name]).below(values.len() as u64) as usize),
@@ -181,8 +183,12 @@ impl Choices {
     }
 }
 
-/// Returns the index of a value. A string may lack its quotes, because a shell removes them.
+/// Returns the index of a value. A string may lack its quotes, because a shell removes them. And it may stand for
+/// a value that a test cannot name, such as `off`.
 fn position(values: &[String], value: &str) -> Option<usize> {
     let find = |text: &str| values.iter().position(|value| value == text);
-    find(value).or_else(|| find(&format!("{value:?}")))
+    let unquoted = || find(value.strip_prefix('"')?.strip_suffix('"')?);
+    find(value)
+        .or_else(|| find(&format!("{value:?}")))
+        .or_else(unquoted)
 }

@@ -176,7 +176,13 @@ impl Case {
         let max = setting.nodes.len();
         // A majority of fewer than three nodes cannot spare one.
         let usual_min = if setting.requires_failover { 3 } else { 1 };
-        let min = self.min_nodes.unwrap_or(usual_min).min(max);
+        let is_spared = |node: &String| plan.spared.iter().any(|spared| spared.node == *node);
+        let with_spared = setting
+            .nodes
+            .iter()
+            .rposition(is_spared)
+            .map_or(0, |last| last + 1);
+        let min = self.min_nodes.unwrap_or(usual_min).clamp(with_spared, max);
         let count = min + rng("nodes").below((max + 1 - min) as u64) as usize;
         setting.nodes.truncate(count);
         setting.concurrency = (setting.concurrency * setting.client_nodes().len())

@@ -725,7 +725,7 @@ fn idle_with_advice(fault: &FaultUse) -> String {
     match fault.began {
         Some(0) if fault.is_aimed => {
             idle(fault)
-                + "; check that a node has its state type and meets its condition, or raise the time limit"
+                + "; check that a node has its state type, meets its condition and is not spared, or raise the time limit"
         }
         Some(0) => idle(fault) + "; raise the time limit, or lower the nemesis interval",
         _ => format!("{}, because {}", idle(fault), fault.why_idle()),

@@ -417,8 +417,8 @@ impl Test {
         self
     }
 
-    /// Sets the smallest number of nodes that a [`swarm`](Test::swarm) draws. Default: 1, or 3 if the test requires
-    /// failover.
+    /// Sets the smallest number of nodes that a [`swarm`](Test::swarm) draws, and that shrinking leaves. Default: 1, or
+    /// 3 if the test requires failover.
     pub fn min_nodes(mut self, count: usize) -> Test {
         self.case.min_nodes = Some(count.max(1));
         self

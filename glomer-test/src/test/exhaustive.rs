@@ -142,12 +142,6 @@ impl Test {
             warnings
                 .push("`swarm` has no effect with `exhaustive`, which draws nothing".to_owned());
         }
-        if self.keeps_going {
-            warnings.push(
-                "`keep_going` has no effect with `exhaustive`, which ends at its first failure"
-                    .to_owned(),
-            );
-        }
         if let Some([first, _, ..]) = self.seeds.as_deref() {
             warnings.push(format!(
                 "`exhaustive` uses only the first of the `seeds`, {first}; run the test once for each seed"

@@ -106,12 +106,15 @@ impl Test {
         let seeds = self.seeds_to_run(&variables, &nodes.status, &mut warnings);
         let check = |trial| self.apply_checks(trial);
         let lab = nodes.lab(&case, variables.threads, &check);
+        let keeps_going = self.keeps_going || variables.keeps_going;
+        if keeps_going && self.deviations.is_some() {
+            warnings.push(
+                "an exhaustive test cannot keep going; it ends at its first failure".to_owned(),
+            );
+        }
         let mut tests = match self.deviations {
             Some(deviations) => self.explore(lab, &nodes.status, case, seeds.at(0), deviations)?,
-            None => {
-                let keeps_going = self.keeps_going || variables.keeps_going;
-                self.search(lab, &nodes.status, &case, &seeds, keeps_going)?
-            }
+            None => self.search(lab, &nodes.status, &case, &seeds, keeps_going)?,
         };
         tests.warnings.splice(0..0, warnings);
         tests.is_single_replay = self.schedule_file.is_some()

@@ -86,7 +86,7 @@ async fn generate(state: &Shared<NewKeys>, cx: &Context) -> std::result::Result<
         state.0
     });
     let id = format!("{}-{number}", cx.node_id());
-    cx.lww_kv().write(&id, &number).await?;
+    cx.lww_kv().write(&id, number).await?;
     Ok(id)
 }
 

@@ -338,14 +338,52 @@ fn the_run_in_real_time_has_no_more_operations_than_an_official_one() {
     }
 }
 
-#[test]
-fn the_run_in_real_time_does_not_wait_for_late_values() {
-    // Without the tracer, the node shows no value, as if each were late.
-    let slow = BOUNDED.replace(
+/// Returns `BOUNDED`, whose reads without the tracer return this expression.
+fn reading_in_real_time(values: &str) -> String {
+    let is_traced = r"'TracerPid:\t0' not in open('/proc/self/status').read()";
+    let node = BOUNDED.replace("json, sys,", "json, sys, time,");
+    let node = node.replace("values = []", "values, began = [], time.monotonic()");
+    node.replace(
         "= values\n",
-        "= values if 'TracerPid:\\t0' not in open('/proc/self/status').read() else []\n",
+        &format!("= values if {is_traced} else {values}\n"),
+    )
+}
+
+#[test]
+fn the_run_in_real_time_does_not_wait_for_a_node_that_catches_up_slowly() {
+    // The node shows one more value every second, and would end if the run waited for all.
+    let slow = reading_in_real_time(
+        "values[:int(time.monotonic() - began)] if time.monotonic() - began < 60 else sys.exit(1)",
     );
     if glomer_test_support::has_tracer() {
         challenge_with(&slow, "3a --seed 1", 0);
+    }
+}
+
+#[test]
+fn a_stale_read_fails_challenge_4_with_any_seed() {
+    let stale = NODE.replace("lin-kv", "seq-kv");
+    for seed in 0..6 {
+        let (sandbox, text) = challenge_with(
+            &stale,
+            &format!("4 --seed {seed} --no-short-run -- in-store"),
+            1,
+        );
+        let command = [printed(&text, "test"), printed(&text, "challenge")].concat()[0];
+        assert_eq!(exit_code(&sandbox, command), Some(1), "{text}");
+    }
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_value_that_only_the_run_in_real_time_loses_fails_the_challenge() {
+        if glomer_test_support::has_tracer() {
+            let (sandbox, _) =
+                challenge_with(&reading_in_real_time("values[1:]"), "3a --seed 1", 1);
+            assert_eq!(setting(&sandbox, "clock"), "real");
+        }
     }
 }

@@ -27,7 +27,7 @@ use crate::faults::plan::Plan;
 use crate::faults::rounds::{CutKind, INSTANT};
 use crate::faults::schedule::Schedule;
 use crate::faults::step_kind::{StepKind, Verb};
-use crate::faults::{Effect, NemesisOp};
+use crate::faults::{Effect, Fault, NemesisOp, PowerLoss};
 
 /// The time after which a kill stops counting steps, because its victims are idle. A round waits at least as long for
 /// the first step.
@@ -54,8 +54,8 @@ pub struct CrashDetails {
 pub(crate) struct Crashes {
     /// `None` unless the run draws kills in virtual time.
     points: Option<CrashPoints>,
-    /// Whether a drawn kill may move to another victim.
-    may_move: bool,
+    /// The nodes to which a drawn kill may move from its victim.
+    other_victims: BTreeSet<usize>,
     /// Whether the run replays kills whose recording saw no calls on files.
     skips_files: bool,
     waiting: Option<WaitingKill>,
@@ -164,7 +164,12 @@ enum HaltEnd {
 
 impl Crashes {
     pub(crate) fn use_virtual_time(&mut self, plan: &Plan) {
-        self.may_move = plan.setting.faults_in_rounds;
+        if plan.setting.faults_in_rounds {
+            // A node that `kill` spares is spared from a power loss, too.
+            let nodes = 0..plan.setting.nodes.len();
+            self.other_victims
+                .extend(nodes.filter(|node| !plan.spares(PowerLoss.name(), *node)));
+        }
         self.skips_files = plan.modes().counts_file_calls == Some(false);
         let draws = plan.schedule.is_none() && plan.has_crashes();
         self.points = draws.then(|| CrashPoints::new(plan.seed, plan.setting.nodes.len()));
@@ -445,7 +450,7 @@ impl Crashes {
                 .filter(|from| from.matches(verb, object));
             let preferred = preferred.filter(|kind| !waiting.has_passed(kind));
             if let Some(kind) = awaited.cloned().or(preferred) {
-                waiting.aim(node, &kind, self.may_move);
+                waiting.aim(node, &kind, self.other_victims.contains(&node));
                 schedule.replace_last_effects(&waiting.operation.strike.effects);
             }
             if verb.is_on_file() {

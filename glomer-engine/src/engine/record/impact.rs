@@ -165,7 +165,9 @@ impl FaultUse {
             _ if self.is_aimed && self.awaits_messages() => {
                 "it met no message between its node and the others"
             }
-            None => "it changed nothing when it began; it may need more nodes",
+            None => {
+                "it changed nothing when it began; it may need more nodes, or fewer spared ones"
+            }
             Some(Awaited::Node) => "its nodes were down already",
             Some(Awaited::Drop) => "it dropped no message between nodes",
             Some(Awaited::Copy) => "no message between nodes arrived twice",

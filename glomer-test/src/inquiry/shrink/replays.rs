@@ -9,7 +9,7 @@ use glomer_engine::workloads::Asks;
 use super::cache::{CachedSearch, SearchCache};
 use super::passes::{Candidate, Failing, Shrinker};
 use super::runner::Runner;
-use super::short_runs::{Origin, ShortRuns};
+use super::short_runs::{FEW_NODES, Origin, ShortRuns};
 use super::suspects::Suspects;
 use super::{Limits, NotShrunk, Shrunk, Smallest, frequency, parts, shrink};
 use crate::inquiry::base::Base;
@@ -219,7 +219,7 @@ impl<'a> Replays<'a> {
         let short_runs = ShortRuns {
             given: runner.lab.given.clone()?,
             whole: runner.whole,
-            keeps_nodes: runner.keeps_nodes(),
+            keeps_nodes: runner.keeps_nodes() || runner.min_nodes() > FEW_NODES,
             // While the best run still shrinks, only a much shorter one can overtake it.
             max_length: if best.is_minimal {
                 self.schedule.time_limit

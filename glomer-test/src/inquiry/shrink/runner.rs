@@ -35,6 +35,12 @@ impl Runner<'_> {
             || matches!(self.failure, Finding::Stuck { .. } | Finding::Endless(_))
     }
 
+    /// Returns the size of the smallest cluster that the user allows.
+    pub(super) fn min_nodes(self) -> usize {
+        let given = self.lab.given.as_ref();
+        given.and_then(|case| case.min_nodes).unwrap_or(1)
+    }
+
     /// Returns the input that replays a stored schedule with its recorded settings.
     pub(super) fn stored(self, schedule: &Schedule) -> Option<(Case, Plan)> {
         let recorded = Case::recorded_in(schedule).ok()?;
@@ -61,6 +67,9 @@ impl Runner<'_> {
             return Ok(Tried::SKIPPED);
         };
         if self.keeps_nodes() && plan.setting.nodes != self.whole.plan.setting.nodes {
+            return Ok(Tried::SKIPPED);
+        }
+        if plan.setting.nodes.len() < self.min_nodes() {
             return Ok(Tried::SKIPPED);
         }
         plan.setting.skips_checker =

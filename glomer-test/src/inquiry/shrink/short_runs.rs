@@ -14,7 +14,7 @@ const LENGTH: Duration = Duration::from_secs(8);
 /// Number of runs with that length. Later ones are twice as long, which `primary-adds-lagging-backup` needs.
 const SHORTEST: usize = 40;
 /// The smallest cluster with a majority that can spare a node.
-const FEW_NODES: usize = 3;
+pub(super) const FEW_NODES: usize = 3;
 
 /// The short run from which a smallest run was shrunk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

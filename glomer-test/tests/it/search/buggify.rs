@@ -51,7 +51,7 @@ impl Resting {
 #[test]
 fn rare_paths_end_with_the_load_so_that_no_node_is_stuck() {
     let test = Test::new(UniqueIds).nodes(2).time_limit(secs(3)).seeds([0]);
-    let test = test.choose("rests", format_args!("25%")).require_progress();
+    let test = test.choose("rests", "25%").require_progress();
     let test = test.tolerate_unknown().judge(|tested| {
         assert!(tested.run.history.0.iter().any(|op| op.error.is_some()));
         assert!(tested.run.epilogue.has_probed);
@@ -72,7 +72,5 @@ fn some_seeds_take_a_path_in_some_calls_and_the_smallest_run_names_only_that_sit
 
     let replay = echoes().seeds([smallest.seed]).schedule(smallest.clone());
     assert!(replay.run::<Rare>().refused().is_some());
-    test.choose("lies", format_args!("off"))
-        .run::<Rare>()
-        .assert_valid();
+    test.choose("lies", "off").run::<Rare>().assert_valid();
 }

@@ -26,6 +26,17 @@ impl Echoing {
         Ok(())
     }
 
+    /// In rounds, a kill moves to the node that takes a rare step.
+    #[every("700ms")]
+    fn announce(&self, cx: &Context) {
+        if cx.node_id() == "n1" {
+            cx.send("n2", Announcement {});
+        }
+    }
+
+    #[handler("announcement")]
+    fn announcement(&self) {}
+
     #[handler("echo", reply = "echo")]
     fn echo(&self, echo: Value) -> Value {
         echo
@@ -130,6 +141,21 @@ fn a_swarm_keeps_its_minimum_of_nodes() {
         |tested| tested.run.schedule.nodes.len(),
     );
     assert_eq!(BTreeSet::from_iter(sizes), [4, 5].into());
+}
+
+#[test]
+fn a_swarm_keeps_its_spared_nodes_and_shrinking_its_minimum() {
+    let swarm = echoes().nodes(5).swarm().seeds(0..20);
+    let sizes = per_run::<Echoing, _>(swarm.clone().nemesis(Pause).spare("n3"), |tested| {
+        tested.run.schedule.nodes.len()
+    });
+    assert_eq!(BTreeSet::from_iter(sizes), [4, 5].into());
+
+    let tests = swarm
+        .min_nodes(4)
+        .judge(|_| panic!("any run fails"))
+        .run::<Echoing>();
+    assert_eq!(tests.smallest().unwrap().schedule.nodes.len(), 4);
 }
 
 #[test]

@@ -100,6 +100,9 @@ impl ChallengeRun {
         self.ending = Ending::Broken;
         self.outcome.done = false;
         self.outcome.verdict = BROKEN.to_owned();
+        let warning = "the official runs passed, but the challenge was interrupted before its last stage had ended";
+        self.outcome.warnings.push(warning.to_owned());
+        self.warnings.push(warning.into());
     }
 }
 
@@ -140,7 +143,12 @@ impl ChallengeResult {
             self.passed()
                 .map(|passed| format!("  {}", capital(&passed))),
         );
-        lines.extend(self.done.then(|| format!("  {}", self.evidence)));
+        let length = if self.short_runs > 0 {
+            "Of the official length, "
+        } else {
+            ""
+        };
+        lines.extend(self.done.then(|| format!("  {length}{}", self.evidence)));
         // If missed targets are the failure, *Why* has them.
         let targets = self.targets.iter();
         let targets = targets.filter(|target| target.met || !self.only_misses_targets());

@@ -17,7 +17,7 @@ use glomer_test::internal::report::summary::Summary;
 use super::Args;
 use super::outcome::ChallengeRun;
 use super::seeds::{ends_split, next_split};
-use super::stages::{BUDGET, Purpose, Stage, operations};
+use super::stages::{BUDGET, MAX_CATCH_UP, Purpose, Stage, operations};
 use super::table::Challenge;
 use crate::command::options::Output;
 use crate::command::terminal::layout::fitted;
@@ -183,6 +183,10 @@ impl<'a> Series<'a> {
                     runs.failed = Some(inquiry);
                     return Ok(runs);
                 }
+                // Further runs would reach the same limit.
+                if inquiry.trial.run.problem.is_some() {
+                    return Ok(runs);
+                }
                 let report = Report::new(inquiry);
                 runs.summary.add(&report);
                 runs.first.get_or_insert(report);
@@ -287,6 +291,7 @@ impl<'a> Series<'a> {
         // A correct node may hold a thread for each operation, so no run has more of them than an official one.
         if stage.purpose == Purpose::Threads {
             job.experiment.max_operations = Some(operations(self.official_case()) as u64);
+            job.experiment.max_catch_up = Some(MAX_CATCH_UP);
         }
         Ok(job)
     }

@@ -3,11 +3,16 @@
 //! All stages share one [`BUDGET`]. It counts work instead of time, so that a seed has the same runs on each machine.
 
 use std::ops::RangeInclusive;
+use std::sync::Arc;
 use std::time::Duration;
 
+use glomer_checkers_core::edn::Edn;
+use glomer_engine::faults::schedule::{Planned, Schedule};
 use glomer_engine::faults::{Partition, TailLatency};
 use glomer_engine::internal::engine::problem::Problem;
-use glomer_test::internal::case::{Case, ClockKind, Concurrency};
+use glomer_engine::workloads::{GCounter, Workload};
+use glomer_test::internal::case::rules::Role;
+use glomer_test::internal::case::{Case, ClockKind, Concurrency, numbered_nodes};
 use glomer_test::internal::judge::{Diagnosis, Ending, Trial};
 
 use super::Args;
@@ -34,6 +39,13 @@ const LASTING_FAULT: Duration = Duration::from_secs(1_000);
 /// run of 3b finds a Go map without a lock with a chance of about a third.
 const RACING_OPERATIONS: f64 = 4_000.0;
 const MAX_RACES: f64 = 10.0;
+
+/// A correct node may need minutes to catch up with the load of a run in real time. So that run waits only for nodes
+/// whose reads no longer change after this time, and which have probably lost a write.
+pub(super) const MAX_CATCH_UP: Duration = Duration::from_secs(3);
+
+/// Number of additions by which the other nodes lag in the run that looks for a stale read.
+const LAG: u32 = 20;
 
 pub(super) struct Stage {
     /// How its runs differ from the official ones: `with many clients`.
@@ -136,19 +148,20 @@ impl Challenge {
                 )
             });
         }
+        if self.workload == GCounter::NAME && is_virtual {
+            let case = adding_at_one_node(with_late_reads(&base));
+            stages.push(Stage::once(
+                "with additions at one node",
+                Purpose::Load,
+                case,
+                is_wrong_in_any_length,
+            ));
+        }
         stages.extend(self.extra_stages(&base));
         if has_further_seeds {
-            // The final reads come as late as in an official run, so that no slow node is blamed.
-            let omitted = official
-                .time_limit
-                .unwrap_or_default()
-                .saturating_sub(SHORT);
-            let case = Case {
-                recovery_time: official.recovery_time.map(|time| time + omitted),
-                ..shortened(&official)
-            };
+            let case = with_late_reads(&official);
             stages.push(Stage {
-                runs: self.min_seeds..=RUNS,
+                runs: 1..=RUNS,
                 ..Stage::once(
                     "of one second with other seeds",
                     Purpose::FurtherSeeds,
@@ -183,9 +196,9 @@ impl Challenge {
             // not show a Go map without a lock.
             rate: Some(50_000.0),
             latency: None,
-            // A correct node may need minutes to catch up with this load.
+            // Clients retry their final reads until the nodes agree, and a late value is no finding.
             recovery_time: Some(Duration::ZERO),
-            probes: Some(false),
+            require_progress: Some(false),
             ..racing.clone()
         };
         // Late messages keep most clients waiting, so that few of them race. Real time has its own.
@@ -218,12 +231,7 @@ impl Challenge {
                 base.is_virtual(),
                 Stage {
                     runs: races..=races,
-                    ..Stage::once(
-                        "in real time",
-                        Purpose::Threads,
-                        in_real_time,
-                        is_unsafe_at_once,
-                    )
+                    ..Stage::once("in real time", Purpose::Threads, in_real_time, is_unsafe)
                 },
             ),
             (
@@ -273,6 +281,42 @@ fn shortened(official: &Case) -> Case {
     }
 }
 
+/// Returns a short run whose final reads come as late as in an official one, so that no slow node is blamed.
+fn with_late_reads(official: &Case) -> Case {
+    let omitted = official
+        .time_limit
+        .unwrap_or_default()
+        .saturating_sub(SHORT);
+    Case {
+        recovery_time: official.recovery_time.map(|time| time + omitted),
+        ..shortened(official)
+    }
+}
+
+/// Returns a run in which the other nodes have no reason to use `seq-kv` before their final reads, so that nearly any
+/// read of theirs is stale. Under random requests, only one run in two to six shows a stale read.
+fn adding_at_one_node(mut short: Case) -> Case {
+    let mut schedule = Schedule::default();
+    schedule.workload = GCounter::NAME.to_owned();
+    schedule.nodes = numbered_nodes(0..short.node_count.unwrap_or_default());
+    schedule.concurrency = schedule.nodes.len();
+    schedule.time_limit = short.time_limit.unwrap_or_default();
+    schedule.operations.extend((0..LAG).map(|number| Planned {
+        thread: 0,
+        at: schedule.time_limit * number / LAG,
+        f: "add".to_owned(),
+        value: Edn::Int(1),
+        extra: Vec::new(),
+    }));
+
+    short.rules.role = Role::Replay;
+    Case {
+        schedule: Some(Arc::new(schedule)),
+        nemesis: None,
+        ..short
+    }
+}
+
 fn partitioned(base: &Case) -> Case {
     Case {
         nemesis: Some(Partition.into()),
@@ -285,20 +329,15 @@ fn is_not_valid(trial: &Trial) -> bool {
 }
 
 /// Returns whether nodes crashed or violated safety, which no load excuses.
-fn is_unsafe_at_once(trial: &Trial) -> bool {
+fn is_unsafe(trial: &Trial) -> bool {
     match trial.diagnosis() {
-        Some(Diagnosis::Unsafe) => true,
+        Some(Diagnosis::Unsafe | Diagnosis::LostWrite) => true,
         // Any other early end may only mean that the load exceeded a limit.
         Some(Diagnosis::Error) => {
             (trial.run.problem.as_ref()).is_none_or(Problem::has_ended_by_itself)
         }
         _ => false,
     }
-}
-
-/// Returns the same, or whether a write was still missing when the probes gave up.
-fn is_unsafe(trial: &Trial) -> bool {
-    is_unsafe_at_once(trial) || trial.diagnosis() == Some(Diagnosis::LostWrite)
 }
 
 /// Returns the same, or whether nodes never served again although neither a shortcut nor the machine slowed them.

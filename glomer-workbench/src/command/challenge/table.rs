@@ -19,8 +19,6 @@ pub(super) struct Challenge {
     /// Targets that the run must meet besides being valid.
     pub(super) targets: &'static [Target],
     pub(super) sequel: Option<Sequel>,
-    /// Number of seeds that the challenge tries in virtual time, whatever they cost.
-    pub(super) min_seeds: u64,
 }
 
 /// What follows once the official runs have passed.
@@ -86,7 +84,6 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         case: || load(1, 10, 5.0),
         targets: &[],
         sequel: None,
-        min_seeds: 1,
     },
     Challenge {
         name: "2",
@@ -100,7 +97,6 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         },
         targets: &[],
         sequel: None,
-        min_seeds: 1,
     },
     Challenge {
         name: "3a",
@@ -110,7 +106,6 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         case: || load(1, 20, 10.0),
         targets: &[],
         sequel: None,
-        min_seeds: 1,
     },
     Challenge {
         name: "3b",
@@ -120,7 +115,6 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         case: || load(5, 20, 10.0),
         targets: &[],
         sequel: None,
-        min_seeds: 1,
     },
     Challenge {
         name: "3c",
@@ -133,7 +127,6 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         },
         targets: &[],
         sequel: None,
-        min_seeds: 1,
     },
     Challenge {
         name: "3d",
@@ -146,7 +139,6 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         },
         targets: &[messages(30.0), median(400.0), maximum(600.0)],
         sequel: Some(Sequel::Partitions),
-        min_seeds: 1,
     },
     Challenge {
         name: "3e",
@@ -159,7 +151,6 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         },
         targets: &[messages(20.0), median(1_000.0), maximum(2_000.0)],
         sequel: Some(Sequel::OptionalPartitions),
-        min_seeds: 1,
     },
     Challenge {
         name: "4",
@@ -172,8 +163,6 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         },
         targets: &[],
         sequel: Some(Sequel::Contention),
-        // A stale read of `seq-kv` shows in a third of the official runs, and in over half of the short ones.
-        min_seeds: 10,
     },
     Challenge {
         name: "5a",
@@ -183,7 +172,6 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         case: || busy(1),
         targets: &[],
         sequel: Some(Sequel::Contention),
-        min_seeds: 1,
     },
     Challenge {
         name: "5b",
@@ -193,7 +181,6 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         case: || busy(2),
         targets: &[],
         sequel: Some(Sequel::Contention),
-        min_seeds: 1,
     },
     Challenge {
         name: "5c",
@@ -203,7 +190,6 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         case: || busy(2),
         targets: &[],
         sequel: Some(Sequel::Contention),
-        min_seeds: 1,
     },
     Challenge {
         name: "6a",
@@ -213,7 +199,6 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         case: || transactions(1, "read-uncommitted"),
         targets: &[],
         sequel: None,
-        min_seeds: 1,
     },
     Challenge {
         name: "6b",
@@ -226,7 +211,6 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         },
         targets: &[REPLICATION],
         sequel: None,
-        min_seeds: 1,
     },
     Challenge {
         name: "6c",
@@ -239,6 +223,5 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         },
         targets: &[REPLICATION],
         sequel: None,
-        min_seeds: 1,
     },
 ];
