@@ -96,11 +96,10 @@ impl Engine {
         }
     }
 
-    /// Ends a run that only looks for lost values, once its nodes have proved to be slow. `time` is that of a late value.
-    pub(super) fn limit_catch_up(&mut self, time: i64) {
-        let waited = Duration::from_nanos(time.abs_diff(self.epilogue.cut.unwrap_or(time)));
+    /// Ends a run that only looks for lost values, once its nodes have proved to be slow.
+    pub(super) fn limit_catch_up(&mut self, catch_up: Duration) {
         if let Some(max) = self.plan.experiment.max_catch_up
-            && waited > max
+            && catch_up > max
             && self.epilogue.stuck.is_empty()
         {
             let headline = format!("the nodes still caught up after {} s", max.as_secs());

@@ -88,7 +88,7 @@ impl Engine {
             return true;
         }
         if is_idle {
-            let has_advanced = probing.has_advanced();
+            let has_advanced = probing.first_advance().is_some();
             let next = self.end_step(now, step, has_advanced);
             self.enter(now, next);
             if self.is_refuted() {
@@ -112,10 +112,11 @@ impl Engine {
         };
         match probing.end_op(now, thread, index, answer, &*self.workload) {
             Some(Outcome::Late(lacked)) => {
+                let catch_up = now - probing.first_advance().unwrap_or(now);
                 let node = self.node_name(self.cast.node_index(thread)).to_owned();
                 let time = self.history_time(now);
                 self.epilogue.late = Some(Late { node, lacked, time });
-                self.limit_catch_up(time);
+                self.limit_catch_up(catch_up);
             }
             Some(Outcome::GaveUp { tries, unseen }) => {
                 self.note_miss(thread, answer, tries, unseen)

@@ -28,7 +28,7 @@ pub struct Experiment {
     pub max_work: Option<u64>,
     /// The load phase ends early once it has drawn this many operations.
     pub max_operations: Option<u64>,
-    /// The run ends early if its retried final reads still catch up this long after the main phase.
+    /// The run ends early if its retried final reads keep showing further values for this long.
     pub max_catch_up: Option<Duration>,
     /// Whether the history truncates long results once it exceeds its memory. The checker still gets them whole.
     pub truncates_history: bool,

@@ -47,8 +47,10 @@ pub(crate) struct Probing {
     /// Whether a stuck thread tries its next probe once, to show whether its node is stuck on other functions, too.
     tries_next: bool,
     threads: Vec<Prober>,
-    /// Whether an operation of the step has succeeded, or has shown more than the one before it.
-    has_advanced: bool,
+    /// When an operation of the step first succeeded, or showed more than the one before it.
+    first_advance: Option<Duration>,
+    /// Whether the other threads of a node give up with the first one. Each would otherwise renew the deadline.
+    gives_up_together: bool,
 }
 
 /// A thread during a step.
@@ -123,7 +125,8 @@ impl Probing {
             nodes,
             tries_next: step == Step::Probe && !plan.workload.is_custom(),
             threads: vec![prober; threads],
-            has_advanced: false,
+            first_advance: None,
+            gives_up_together: plan.experiment.max_catch_up.is_some(),
         }
     }
 
@@ -146,8 +149,8 @@ impl Probing {
         self.step
     }
 
-    pub(crate) fn has_advanced(&self) -> bool {
-        self.has_advanced
+    pub(crate) fn first_advance(&self) -> Option<Duration> {
+        self.first_advance
     }
 
     pub(crate) fn renew_deadline(&mut self, now: Duration) {
@@ -250,7 +253,7 @@ impl Probing {
             prober.must_read &= !prober.is_reading;
             prober.passed += 1;
             prober.tries.clear();
-            self.has_advanced = true;
+            self.first_advance.get_or_insert(now);
             self.renew_deadline(now);
             let lacked = before?.example?;
             return (self.step == Step::Reread).then_some(Outcome::Late(lacked));
@@ -274,7 +277,7 @@ impl Probing {
         prober.has_given_up = true;
         prober.passed += 1;
         let tries = std::mem::take(&mut prober.tries);
-        if !answer.is_result() {
+        if !answer.is_result() || self.gives_up_together {
             for thread in self.threads_from(thread) {
                 self.threads[thread].has_given_up = true;
             }

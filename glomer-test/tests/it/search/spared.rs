@@ -30,7 +30,7 @@ impl Echoing {
     #[every("700ms")]
     fn announce(&self, cx: &Context) {
         if cx.node_id() == "n1" {
-            cx.send("n2", Announcement {});
+            cx.send("n0", Announcement {});
         }
     }
 

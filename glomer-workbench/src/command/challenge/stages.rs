@@ -40,8 +40,8 @@ const LASTING_FAULT: Duration = Duration::from_secs(1_000);
 const RACING_OPERATIONS: f64 = 4_000.0;
 const MAX_RACES: f64 = 10.0;
 
-/// A correct node may need minutes to catch up with the load of a run in real time. So that run waits only for nodes
-/// whose reads no longer change after this time, and which have probably lost a write.
+/// A correct node may need minutes to catch up with the load of a run in real time. So that run ends once the reads
+/// have kept growing for this time. It waits longer only for nodes that have stalled, and so have probably lost a write.
 pub(super) const MAX_CATCH_UP: Duration = Duration::from_secs(3);
 
 /// Number of additions by which the other nodes lag in the run that looks for a stale read.
