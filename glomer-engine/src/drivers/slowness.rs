@@ -152,3 +152,26 @@ impl Window {
         })
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::assert_matches;
+
+    use super::*;
+    use crate::faults::plan::Plan;
+    use crate::workloads::Echo;
+
+    #[test]
+    fn a_slow_start_is_not_a_spinning_thread() {
+        let now = Duration::ZERO;
+        let mut engine = Engine::new(Plan::new(Echo, 1));
+        engine.start(now);
+        engine.perform_due(now, false);
+
+        let mut window = Window::new(now, &engine);
+        assert_matches!(window.observe(now, &engine, &[0]), None);
+        window.is_of_start = false;
+        let later = window.observe(now, &engine, &[0]).unwrap();
+        assert_matches!(later.work, Work::Spinning(_));
+    }
+}

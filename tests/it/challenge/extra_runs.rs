@@ -360,22 +360,27 @@ fn the_run_in_real_time_does_not_wait_for_a_node_that_catches_up_slowly() {
     }
 }
 
-#[test]
-fn a_stale_read_fails_challenge_4_with_any_seed() {
+fn assert_finds_the_stale_read(seed: u64) {
     let stale = NODE.replace("lin-kv", "seq-kv");
-    for seed in 0..6 {
-        let (sandbox, text) = challenge_with(
-            &stale,
-            &format!("4 --seed {seed} --no-short-run -- in-store"),
-            1,
-        );
-        let command = [printed(&text, "test"), printed(&text, "challenge")].concat()[0];
-        assert_eq!(exit_code(&sandbox, command), Some(1), "{text}");
-    }
+    let options = format!("4 --seed {seed} --no-short-run -- in-store");
+    let (sandbox, text) = challenge_with(&stale, &options, 1);
+    let command = [printed(&text, "test"), printed(&text, "challenge")].concat()[0];
+    assert_eq!(exit_code(&sandbox, command), Some(1), "{text}");
+}
+
+#[test]
+fn a_stale_read_fails_challenge_4() {
+    assert_finds_the_stale_read(0);
 }
 
 mod slow {
     use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_stale_read_fails_challenge_4_with_any_seed() {
+        (1..6).for_each(assert_finds_the_stale_read);
+    }
 
     #[test]
     #[ignore = "slow"]
