@@ -352,7 +352,7 @@ fn adds_and_reads<Op, Output>(
             _ => {}
         }
     }
-    reads.sort_by_key(|read| read.end);
+    reads.sort_by_cached_key(|read| read.end);
     (adds, reads)
 }
 
@@ -417,7 +417,7 @@ fn out_of_bounds<Op, Output>(
             None => {}
         }
     }
-    events.sort_by_key(|(at, ..)| *at);
+    events.sort_by_cached_key(|(at, ..)| *at);
     let mut min = 0_i128;
     let mut max = 0_i128;
     for (at, event, operation) in events {

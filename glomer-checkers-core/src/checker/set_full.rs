@@ -124,7 +124,7 @@ where
             (Some(SetOp::Read(_)) | None, _) => {}
         }
     }
-    events.sort_by_key(|(at, _)| *at);
+    events.sort_by_cached_key(|(at, _)| *at);
     let mut set: Watched<&Element> = Watched::default();
     for (at, event) in events {
         match event {
@@ -562,7 +562,7 @@ fn worst_stale<E: Clone + Into<Edn>>(outcomes: &[(&Element<'_, E>, Durability)])
         })
         .collect();
     // Sort by latency, longest first, then by element, greatest first.
-    stale.sort_by_key(|(latency, _)| *latency);
+    stale.sort_by_cached_key(|(latency, _)| *latency);
     let known = |known: Known| {
         if known.by_a_read {
             entry(known.at.index)

@@ -57,7 +57,7 @@ where
         repeated.map(|same| (same[0], same.len())).collect();
     let duplicated_count = duplicated.len();
     // Show the most frequent values, and of equally frequent ones the greatest, sorted by value.
-    duplicated.sort_by_key(|(_, count)| *count);
+    duplicated.sort_by_cached_key(|(_, count)| *count);
     let mut shown = duplicated.split_off(duplicated_count.saturating_sub(SHOWN));
     shown.sort();
     let shown = shown

@@ -367,11 +367,11 @@ impl<Op, Output> FromIterator<Operation<Op, Output>> for TypedHistory<Op, Output
                     .flatten()
             })
             .collect();
-        moments.sort_by_key(|moment| moment.time);
+        moments.sort_by_cached_key(|moment| moment.time);
         for (index, moment) in moments.into_iter().enumerate() {
             moment.index = index;
         }
-        operations.sort_by_key(|operation| operation.invoked);
+        operations.sort_by_cached_key(|operation| operation.invoked);
         Self::of(operations)
     }
 }

@@ -21,7 +21,7 @@ pub(super) fn has_keys(history: &History) -> bool {
 
 /// Checks the operations of each key by themselves. With several keys, the figures have the layout of
 /// Jepsen's independent checker.
-pub(super) fn each_key(history: &History, check: impl Fn(&History) -> Verdict) -> Verdict {
+pub(super) fn each_key(history: &History, check: &dyn Fn(&History) -> Verdict) -> Verdict {
     if !has_keys(history) {
         return check(history);
     }
@@ -38,7 +38,7 @@ pub(super) fn each_key(history: &History, check: impl Fn(&History) -> Verdict) -
     }
     let has_changes = history.client_ops().any(|op| op.f != "read");
     let verdicts = objects.into_iter().map(|(key, mut ops)| {
-        ops.sort_by_key(|op| op.index);
+        ops.sort_by_cached_key(|op| op.index);
         let is_untouched = has_changes && ops.iter().all(|op| op.f == "read");
         let verdict = check(&History(ops.into_iter().cloned().collect()));
         // A key that nobody wrote must not make the whole history inconclusive.

@@ -236,7 +236,7 @@ const OBJECTS: [Object; 16] = [
         name: "g-set",
         others: &["set", "set-full"],
         about: "A set that only grows; no element is lost",
-        check: |record, _| each_key(record, |record| typed(record, set)),
+        check: |record, _| each_key(record, &|record| typed(record, set)),
         meaning: checker::set_full::meaning,
         keys: Keys::Split,
         ..PLAIN
@@ -244,7 +244,7 @@ const OBJECTS: [Object; 16] = [
     Object {
         name: "g-counter",
         about: "A counter that grows",
-        check: |record, _| each_key(record, |record| typed(record, counter)),
+        check: |record, _| each_key(record, &|record| typed(record, counter)),
         meaning: checker::counter::meaning,
         keys: Keys::Split,
         start: Start::Zero,
@@ -254,7 +254,7 @@ const OBJECTS: [Object; 16] = [
         name: "pn-counter",
         others: &["counter"],
         about: "A counter that grows and shrinks",
-        check: |record, _| each_key(record, |record| typed(record, counter)),
+        check: |record, _| each_key(record, &|record| typed(record, counter)),
         meaning: checker::counter::meaning,
         keys: Keys::Split,
         start: Start::Zero,
@@ -292,7 +292,7 @@ const OBJECTS: [Object; 16] = [
         name: "queue",
         about: "A queue; each element comes out once, in any order",
         check: |record, expected| {
-            each_key(record, |record| {
+            each_key(record, &|record| {
                 if expected.needs_queue_order() {
                     typed(record, queues::linearizable_queue)
                 } else {
@@ -309,7 +309,7 @@ const OBJECTS: [Object; 16] = [
         name: "total-queue",
         about: "A queue; each element comes out at least once, in any order",
         check: |record, _| {
-            each_key(record, |record| {
+            each_key(record, &|record| {
                 typed(record, |history| queues(history, Delivery::AtLeastOnce))
             })
         },
@@ -381,7 +381,7 @@ impl Object {
         let check = |history: &History| (self.check)(history, expected);
         let split = (self.keys != Keys::OfRegisters).then(|| independent::split(history));
         let verdict = match split.flatten() {
-            Some(split) => each_key(&split, check),
+            Some(split) => each_key(&split, &check),
             None => check(history),
         };
         advice(self.name, history, verdict)

@@ -162,14 +162,14 @@ impl Effect {
 
     /// Returns the effect with new numbers. `number` has none for a node that is removed. Returns `None` if the
     /// effect concerns only such nodes.
-    pub(super) fn renumber(&self, number: impl Fn(usize) -> Option<usize>) -> Option<Effect> {
+    pub(super) fn renumber(&self, number: &dyn Fn(usize) -> Option<usize>) -> Option<Effect> {
         let mut effect = self.clone();
         match &mut effect {
             Effect::Partition(grudge) | Effect::Hold(grudge) => {
                 let links = grudge.iter().filter_map(|(node, others)| {
                     Some((
                         number(*node)?,
-                        others.iter().copied().filter_map(&number).collect(),
+                        others.iter().copied().filter_map(number).collect(),
                     ))
                 });
                 *grudge = links.collect();

@@ -98,15 +98,15 @@ pub(super) fn split(order: &[usize], at: usize) -> Grudge {
 fn exact_ring(order: &[usize]) -> Grudge {
     let nodes = order.len();
     let seen = majority(order.len());
-    (0..nodes)
-        .map(|start| {
-            let window = order.iter().copied().cycle().skip(start).take(seen);
-            let window: Vec<usize> = window.collect();
-            let hears: BTreeSet<usize> = window.iter().copied().collect();
-            let drops = (0..nodes).filter(|node| !hears.contains(node)).collect();
-            (window[window.len() / 2], drops)
-        })
-        .collect()
+    let mut grudge = Grudge::new();
+    for start in 0..nodes {
+        let window = order.iter().copied().cycle().skip(start).take(seen);
+        let window: Vec<usize> = window.collect();
+        let hears: BTreeSet<usize> = window.iter().copied().collect();
+        let drops = (0..nodes).filter(|node| !hears.contains(node)).collect();
+        grudge.insert(window[window.len() / 2], drops);
+    }
+    grudge
 }
 
 /// Links the nodes that have the fewest links, until each reaches a majority.
@@ -115,7 +115,7 @@ fn stochastic_ring(nodes: usize, rng: &Rng) -> Grudge {
     loop {
         let mut order: Vec<usize> = (0..nodes).collect();
         rng.shuffle(&mut order);
-        order.sort_by_key(|node| links[*node].len());
+        order.sort_by_cached_key(|node| links[*node].len());
         let loneliest = order[0];
         let partner = order.iter().find(|node| !links[loneliest].contains(node));
         if links[loneliest].len() >= majority(nodes) {
@@ -127,21 +127,19 @@ fn stochastic_ring(nodes: usize, rng: &Rng) -> Grudge {
         links[loneliest].insert(partner);
         links[partner].insert(loneliest);
     }
-    let drops = |node: usize| {
-        (0..nodes)
-            .filter(|other| !links[node].contains(other))
-            .collect()
-    };
-    (0..nodes).map(|node| (node, drops(node))).collect()
+    let mut grudge = Grudge::new();
+    for (node, linked) in links.iter().enumerate() {
+        let drops = (0..nodes).filter(|other| !linked.contains(other));
+        grudge.insert(node, drops.collect());
+    }
+    grudge
 }
 
 /// Returns the partition between one node and all others.
 pub(crate) fn isolation(node: usize, nodes: usize) -> Grudge {
     let others: BTreeSet<usize> = (0..nodes).filter(|other| *other != node).collect();
-    let mut grudge: Grudge = others
-        .iter()
-        .map(|other| (*other, BTreeSet::from([node])))
-        .collect();
+    let mut grudge = Grudge::new();
+    grudge.extend(others.iter().map(|other| (*other, BTreeSet::from([node]))));
     grudge.insert(node, others);
     grudge
 }

@@ -163,13 +163,12 @@ impl Plan {
     /// Returns the source of the nodes' options. The values of the plan override those of its schedule.
     #[doc(hidden)]
     pub fn chooser(&self) -> Chooser {
-        let scheduled = self
-            .schedule
-            .iter()
-            .flat_map(|schedule| schedule.choices.clone());
+        let schedule = self.schedule.as_ref();
+        let mut values = schedule.map_or_default(|schedule| schedule.choices.clone());
+        values.extend(self.setting.choices.clone());
         Chooser {
             seed: (self.setting.draws_choices && self.schedule.is_none()).then_some(self.seed),
-            values: scheduled.chain(self.setting.choices.clone()).collect(),
+            values,
         }
     }
 

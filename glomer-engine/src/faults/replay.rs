@@ -80,7 +80,7 @@ impl Schedule {
                 fault.map_err(|problem| ScheduleError::at("faults", index, problem))?,
             ));
         }
-        named.sort_by_key(|(begin, _)| *begin);
+        named.sort_by_cached_key(|(begin, _)| *begin);
         let named = named.into_iter().map(|(_, fault)| fault);
         // Only with this fault do drivers note what is durable.
         let power_loss = self
@@ -155,7 +155,7 @@ impl Replay {
             strikes.push(due(planned.begin, Some(strike)));
             strikes.extend(planned.end.map(|end| due(end, None)));
         }
-        strikes.sort_by_key(|due| due.at);
+        strikes.sort_by_cached_key(|due| due.at);
         Some(Replay {
             strikes: strikes.into(),
             undo: BTreeMap::new(),

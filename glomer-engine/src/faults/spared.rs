@@ -132,7 +132,7 @@ impl NemesisOp {
         let moved = effects.iter().filter_map(|effect| match effect.node() {
             Some(node) if plan.spares(name, node) => {
                 let other = others.pop();
-                effect.renumber(|_| other)
+                effect.renumber(&|_| other)
             }
             _ => Some(effect.clone()),
         });

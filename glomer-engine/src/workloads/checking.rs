@@ -140,7 +140,7 @@ fn show<Op: Clone, Output: Clone>(
     let starts = operations.iter().map(|op| (op.invoked, op));
     let ends = operations.iter().filter_map(|op| Some((op.completed?, op)));
     let mut events: Vec<(Moment, &Operation<Op, Output>)> = starts.chain(ends).collect();
-    events.sort_by_key(|(at, _)| *at);
+    events.sort_by_cached_key(|(at, _)| *at);
     for (at, operation) in events {
         if at == operation.invoked {
             onlooker.begins(&operation.op, at)

@@ -182,7 +182,8 @@ impl Workload for Kafka {
                 from_beginning: true,
                 ..
             } => {
-                consumer.next = assigned(keys).map(|key| (key, 0)).collect();
+                consumer.next.clear();
+                consumer.next.extend(assigned(keys).map(|key| (key, 0)));
                 Ok(keys.clone())
             }
             Op::Assign { keys, .. } => return consumer.assign(client, keys).await,
@@ -192,7 +193,8 @@ impl Workload for Kafka {
                 Some(offsets) => {
                     let named =
                         |(key, at): &(Edn, Edn)| Some((key.name()?.to_owned(), at.as_int()?));
-                    consumer.next = offsets.iter().filter_map(named).collect();
+                    consumer.next.clear();
+                    consumer.next.extend(offsets.iter().filter_map(named));
                     Ok(notation.value.clone())
                 }
                 None => Err(Error::not_supported(format!(
@@ -346,7 +348,7 @@ impl Kafka {
 /// Returns the offset of the middle message, for some of the longest logs.
 fn middles(acknowledged: &BTreeMap<u64, Vec<i64>>) -> Offsets {
     let mut logs: Vec<(&u64, &Vec<i64>)> = acknowledged.iter().collect();
-    logs.sort_by_key(|(_, offsets)| offsets.len());
+    logs.sort_by_cached_key(|(_, offsets)| offsets.len());
     let longest = logs.into_iter().rev().take(KEYS_FROM_THE_MIDDLE);
     let middles = longest.map(|(key, offsets)| (*key, offsets[offsets.len() / 2]));
     middles.filter(|(_, offset)| *offset > 0).collect()
@@ -638,14 +640,14 @@ fn sent_offset(value: &Edn) -> Offsets {
 
 /// Returns the highest offset of each key in a completed poll; -1 for a key without messages.
 fn polled_offsets(value: &Edn) -> Offsets {
-    polled_logs(value)
-        .iter()
-        .filter_map(|(key, pairs)| {
-            let pairs = pairs.as_seq().unwrap_or(&[]).iter();
-            let offsets = pairs.filter_map(|pair| pair.as_seq()?.first()?.as_int());
-            Some((key_of(key)?, offsets.fold(-1, i64::max)))
-        })
-        .collect()
+    let mut highest = Offsets::new();
+    for (key, pairs) in polled_logs(value) {
+        let Some(key) = key_of(key) else { continue };
+        let pairs = pairs.as_seq().unwrap_or(&[]).iter();
+        let offsets = pairs.filter_map(|pair| pair.as_seq()?.first()?.as_int());
+        highest.insert(key, offsets.fold(-1, i64::max));
+    }
+    highest
 }
 
 /// Sends a message, and returns the operation with its offset: `[[:send key [offset message]]]`.

@@ -18,8 +18,12 @@ use crate::message::{Init, Message};
 fn registered() -> Vec<&'static Registration> {
     let methods = inventory::iter::<Table>().flat_map(|table| table.methods);
     let mut all: Vec<_> = inventory::iter::<Registration>().chain(methods).collect();
-    all.sort_by_key(|function| (function.location.file, function.location.line));
+    all.sort_by_key(source_position);
     all
+}
+
+fn source_position(function: &&Registration) -> (&'static str, u32) {
+    (function.location.file, function.location.line)
 }
 
 /// Returns the names of all functions for a type of message, or of all periodic functions for
@@ -39,7 +43,7 @@ pub(crate) fn functions_for(message: Option<&str>) -> Vec<String> {
         }
         (handled, message) => handled == message,
     });
-    all.sort_by_key(|function| (function.location.file, function.location.line));
+    all.sort_by_key(source_position);
     let mut names: Vec<String> = all
         .iter()
         .map(|function| format!("`{}` at {}", function.name, function.location))
@@ -170,7 +174,7 @@ impl Registry {
                 .collect();
             functions.extend(stateless);
         }
-        functions.sort_by_key(|function| (function.location.file, function.location.line));
+        functions.sort_by_key(source_position);
         for function in functions {
             scopes[index].messages.extend(function.message);
             self.add_function(scopes, function, index)?;

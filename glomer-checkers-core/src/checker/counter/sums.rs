@@ -54,7 +54,7 @@ pub(super) fn are_possible(adds: &[Add], reads: &[Read]) -> Vec<Option<bool>> {
         events.push((read.start, Event::ReadStart(index)));
         events.push((read.end, Event::ReadEnd(index)));
     }
-    events.sort_by_key(|(at, _)| *at);
+    events.sort_by_cached_key(|(at, _)| *at);
 
     let mut counter = Counter {
         unit: adds.iter().map(|add| add.delta.abs()).fold(0, gcd).max(1),

@@ -255,7 +255,7 @@ impl Errors {
     fn add_by_size(&mut self, kind: &'static str, mut found: Vec<(usize, Edn)>) {
         if !found.is_empty() {
             let count = found.len();
-            found.sort_by_key(|(size, _)| *size);
+            found.sort_by_cached_key(|(size, _)| *size);
             let shown = found.into_iter().take(MAX_SHOWN).map(|(_, found)| found);
             self.by_type.insert(kind, counted(count, shown.collect()));
         }
@@ -264,7 +264,7 @@ impl Errors {
     /// Adds the widest gaps, the widest last.
     fn skips(&mut self, kind: &'static str, mut found: Vec<Gap>, show: impl Fn(&Gap) -> Edn) {
         if !found.is_empty() {
-            found.sort_by_key(|gap| gap.delta);
+            found.sort_by_cached_key(|gap| gap.delta);
             let shown = &found[found.len().saturating_sub(GAPS_SHOWN)..];
             let shown = shown.iter().map(show).collect();
             self.by_type.insert(kind, counted(found.len(), shown));
@@ -279,7 +279,7 @@ impl Errors {
         show: impl Fn(&Gap) -> Edn,
     ) {
         if !found.is_empty() {
-            found.sort_by_key(|gap| gap.delta);
+            found.sort_by_cached_key(|gap| gap.delta);
             let shown = found.iter().take(GAPS_SHOWN).map(show).collect();
             self.by_type.insert(kind, counted(found.len(), shown));
         }

@@ -147,7 +147,7 @@ fn search_by(
             unknown[kind].calls.push(number);
         }
     }
-    events.sort_by_key(|(position, _)| *position);
+    events.sort_by_cached_key(|(position, _)| *position);
     let mut search = Search {
         space,
         calls,

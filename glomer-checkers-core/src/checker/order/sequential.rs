@@ -159,7 +159,7 @@ fn parts<M: Model>(objects: &[Operations<'_, M>]) -> Vec<Vec<usize>> {
             }
         }
         if !part.is_empty() {
-            part.sort_by_key(|&object| objects[object].len());
+            part.sort_by_cached_key(|&object| objects[object].len());
             parts.push(part);
         }
     }
@@ -180,7 +180,7 @@ fn decide<'a, M: Model>(
     let search = |part: &[usize]| {
         let operations = part.iter().flat_map(|&object| &objects[object]);
         let mut operations: Operations<'a, M> = operations.copied().collect();
-        operations.sort_by_key(|operation| operation.invoked);
+        operations.sort_by_cached_key(|operation| operation.invoked);
         Search::new(model, operations).run()
     };
     let mut result = (Validity::True, Vec::new());

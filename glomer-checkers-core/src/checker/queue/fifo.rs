@@ -167,7 +167,7 @@ impl Queue {
                 });
             }
         }
-        stays.sort_by_key(|stay| time(stay.enqueue_end));
+        stays.sort_by_cached_key(|stay| time(stay.enqueue_end));
         // The oldest missing element blocks the most, so it gets the first indeterminate dequeue.
         let mut unused = self.unknown_dequeues.iter();
         for stay in &mut stays {

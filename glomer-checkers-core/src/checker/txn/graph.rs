@@ -117,7 +117,7 @@ impl Graph {
                 }
             }
         }
-        cycles.sort_by_key(Vec::len);
+        cycles.sort_by_cached_key(Vec::len);
         Some(cycles)
     }
 

@@ -33,7 +33,7 @@ struct Write<'a> {
 /// Returns the first stale read of each transaction.
 pub(super) fn stale_reads(txns: &TxnHistory<'_>) -> Vec<StaleRead> {
     let mut results: Vec<(&Entry, &Entry)> = txns.results().collect();
-    results.sort_by_key(|(_, ok)| ok.at);
+    results.sort_by_cached_key(|(_, ok)| ok.at);
     // The ends of all writes. One with an unknown outcome may take effect at any time.
     let mut ends: FxHashMap<(&Edn, &Edn), usize> = FxHashMap::default();
     for transaction in txns.transactions() {

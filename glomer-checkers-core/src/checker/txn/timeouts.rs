@@ -33,7 +33,7 @@ pub(super) fn cycle(txns: &TxnHistory<'_>, is_real_time: bool) -> Option<Vec<Dep
     let oks = (0..).zip(ends.iter().copied());
     let oks = oks.filter(|(_, end)| end.kind == OpType::Ok);
     let mut entries: Vec<(u32, &Entry)> = starts.chain(oks).collect();
-    entries.sort_by_key(|(_, entry)| entry.at);
+    entries.sort_by_cached_key(|(_, entry)| entry.at);
     // For each session, or for all together, a node that follows each completed transaction.
     let mut completed = FxHashMap::default();
     for (txn, entry) in entries {

@@ -39,7 +39,7 @@ impl<'a> TxnHistory<'a> {
         let mut entries: Vec<&Entry> = entries.collect();
         let is_start = |entry: &Entry| entry.kind == OpType::Invoke;
         if transactions.iter().all(Transaction::has_start) {
-            entries.sort_by_key(|entry| entry.at);
+            entries.sort_by_cached_key(|entry| entry.at);
         } else {
             // Nothing is known about the starts. So they come first.
             entries.sort_by_key(|entry| (!is_start(entry), entry.at));

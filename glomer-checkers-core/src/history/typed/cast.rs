@@ -155,8 +155,11 @@ impl<Op, Output> TypedHistoryExt<Op, Output> for TypedHistory<Op, Output> {
     }
 
     fn with_cast(self, mut cast: Cast) -> Self {
-        let roaming = self.operations.iter().filter(|op| op.sent_to.is_some());
-        cast.roaming = roaming.map(|op| (op.process, op.sent_to.clone())).collect();
+        cast.roaming.clear();
+        for operation in self.operations.iter().filter(|op| op.sent_to.is_some()) {
+            cast.roaming
+                .insert(operation.process, operation.sent_to.clone());
+        }
         for operation in &self.operations {
             if let Some(node) = cast.roaming.get_mut(&operation.process) {
                 node.take_if(|node| operation.sent_to.as_ref() != Some(node));

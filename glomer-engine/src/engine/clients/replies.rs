@@ -91,7 +91,7 @@ impl Replies {
 
     pub(crate) fn unanswered(&self) -> Vec<SentRequest> {
         let mut requests: Vec<SentRequest> = self.overdue.values().cloned().collect();
-        requests.sort_by_key(|request| request.operation);
+        requests.sort_by_cached_key(|request| request.operation);
         requests
     }
 

@@ -153,7 +153,7 @@ impl fmt::Display for Frequent {
 /// Lists the names, or the first ones of many.
 pub(crate) fn some_names(names: &BTreeSet<String>) -> String {
     let mut shown: Vec<&str> = names.iter().map(String::as_str).collect();
-    shown.sort_by_key(|name| name.len());
+    shown.sort_by_cached_key(|name| name.len());
     let others = format!("{} others", names.len().saturating_sub(MAX_NAMES - 1));
     if shown.len() > MAX_NAMES {
         shown.splice(MAX_NAMES - 1.., [others.as_str()]);

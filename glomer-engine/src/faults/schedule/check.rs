@@ -215,7 +215,7 @@ impl RunSize {
 
 fn check_effect(effect: &Effect, nodes: usize) -> Result<(), String> {
     let is_missing = Cell::new(false);
-    effect.renumber(|node| {
+    effect.renumber(&|node| {
         is_missing.set(is_missing.get() || node >= nodes);
         Some(node)
     });

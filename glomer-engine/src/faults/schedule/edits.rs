@@ -112,7 +112,7 @@ impl Schedule {
         smaller.faults.retain_mut(|fault| {
             let effects = fault.effects.iter();
             fault.effects = effects
-                .filter_map(|effect| effect.renumber(renumber))
+                .filter_map(|effect| effect.renumber(&renumber))
                 .collect();
             !fault.effects.iter().all(Effect::is_crash_point)
         });

@@ -105,15 +105,13 @@ impl NamedEffect {
             found.ok_or_else(|| format!("unknown node {name:?}; use a name in \"nodes\""))
         };
         let numbered = |grudge: NamedGrudge| -> Result<Grudge, String> {
-            let links = grudge.into_iter();
-            links
-                .map(|(node, others)| {
-                    Ok((
-                        index(node)?,
-                        others.into_iter().map(index).collect::<Result<_, _>>()?,
-                    ))
-                })
-                .collect()
+            let mut links = Grudge::new();
+            for (node, others) in grudge {
+                let node = index(node)?;
+                let others = others.into_iter().map(index);
+                links.insert(node, others.collect::<Result<_, _>>()?);
+            }
+            Ok(links)
         };
         Ok(match self {
             Self::Partition(grudge) => Effect::Partition(numbered(grudge)?),

@@ -76,7 +76,7 @@ impl Schedule {
     /// Returns the operations of each thread with their times, in order.
     pub(crate) fn queues(&self) -> Vec<VecDeque<(Duration, Notation)>> {
         let mut operations: Vec<&Planned> = self.operations.iter().collect();
-        operations.sort_by_key(|op| op.at);
+        operations.sort_by_cached_key(|op| op.at);
         let mut queues = vec![VecDeque::new(); self.concurrency];
         for op in operations {
             queues[op.thread].push_back((op.at, op.notation()));

@@ -88,9 +88,9 @@ impl Reader {
 
     fn note_listing(&mut self, committed: &Edn) {
         let entries = committed.as_map().unwrap_or_default().iter();
-        let committed: Offsets = entries
-            .filter_map(|(key, offset)| Some((key_of(key)?, offset.as_int()?)))
-            .collect();
+        let mut committed = Offsets::new();
+        committed
+            .extend(entries.filter_map(|(key, offset)| Some((key_of(key)?, offset.as_int()?))));
         if self.unlisted.is_some() {
             let mut probed = self.probed.iter().copied();
             self.unlisted = probed.find(|(key, offset)| committed.get(key) < Some(offset));

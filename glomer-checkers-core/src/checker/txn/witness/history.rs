@@ -150,7 +150,7 @@ impl CompactHistory {
             part.txns.push(Txn { accesses, ..*txn });
         }
         let mut parts: Vec<Self> = parts.into_values().collect();
-        parts.sort_by_key(|part| part.txns.len());
+        parts.sort_by_cached_key(|part| part.txns.len());
         parts
     }
 

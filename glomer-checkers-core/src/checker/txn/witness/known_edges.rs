@@ -21,7 +21,7 @@ pub(super) fn known_edges(
 ) -> Result<Schedule, Vec<Edge>> {
     let txns = &history.txns;
     let mut completions: Vec<usize> = (0..txns.len()).filter(|&id| txns[id].is_ok()).collect();
-    completions.sort_by_key(|&id| txns[id].end);
+    completions.sort_by_cached_key(|&id| txns[id].end);
     let mut running = completions.iter().copied().peekable();
     let mut schedule = Schedule::new(txns.len());
     let mut last_reply = None;
