@@ -59,7 +59,7 @@ fn completed_challenges_are_marked_in_the_list() {
     assert!(printed.contains("3a is valid.\n"), "{printed}");
     assert!(printed.ends_with("Challenge 3a is done.\n"), "{printed}");
     let command = format!(
-        " challenge 3a --bin {} --clock virtual --seed 1\n",
+        " challenge 3a --bin {} --seed 1\n",
         node.display()
     );
     assert!(printed.contains(&command), "{printed}");
