@@ -58,10 +58,7 @@ fn completed_challenges_are_marked_in_the_list() {
     let printed = stdout(&ran);
     assert!(printed.contains("3a is valid.\n"), "{printed}");
     assert!(printed.ends_with("Challenge 3a is done.\n"), "{printed}");
-    let command = format!(
-        " challenge 3a --bin {} --seed 1\n",
-        node.display()
-    );
+    let command = format!(" challenge 3a --bin {} --seed 1\n", node.display());
     assert!(printed.contains(&command), "{printed}");
     let run = fs::read(dir.path().join("store/latest/run.json")).unwrap();
     let run: Value = serde_json::from_slice(&run).unwrap();
