@@ -23,10 +23,14 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
     }
     let run = &outcome.runs[0];
     let epilogue = &run.summary["findings"]["epilogue"];
+    let spared = case.get("spare");
+    let spares_for_all = spared.is_some_and(|spared| !spared.contains('='));
+    let spares_from_kill =
+        spares_for_all || spared.is_some_and(|spared| spared.starts_with("kill="));
     if outcome.code == 0 && case.get("require-failover") == Some("true") {
         tally.check(
             Check::PassHadFailovers,
-            epilogue["failovers"] == 2 * run.nodes.len(),
+            epilogue["failovers"] == 2 * (run.nodes.len() - usize::from(spares_for_all)),
             || outcome.shown(),
         );
     }
@@ -40,7 +44,7 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
             case.get("nemesis-targets") == Some("minority") && run.nodes.len() > 2;
         tally.check(
             Check::PassHadPowerLoss,
-            epilogue["power_loss"].is_null() == spares_majority,
+            epilogue["power_loss"].is_null() == (spares_majority || spares_from_kill),
             || outcome.shown(),
         );
     }
