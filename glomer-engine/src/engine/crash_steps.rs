@@ -13,6 +13,9 @@
 //! 5. If the faults may kill all nodes at once, write, kill all nodes, restart them, and read.
 //! 6. If the workload has a final phase of its own, let the nodes recover, and repeat that phase.
 //!
+//! Step 5 exists because a node that forgets to store a write can survive hundreds of random kills: its next write
+//! usually stores everything. In a custom workload, the probes are that write and those reads.
+//!
 //! # Invariants
 //!
 //! - The run's history and figures are closed first. Later operations go to the epilogue's history,
@@ -33,7 +36,8 @@ use super::{Engine, Phase};
 use crate::workloads::Asks;
 
 /// Minimum number of times that the probes run in each half of a failover, counted over all serving nodes. Each time has a
-/// new key, so that a sharded store does not pass because the probes missed the lost node's keys.
+/// new key, so that a sharded store does not pass because the probes missed the lost node's keys. A cluster that fails
+/// only for one key can still pass.
 const FAILOVER_SAMPLES: usize = 4;
 
 impl Engine {

@@ -22,7 +22,7 @@ use crate::workloads::received::{MalformedReply, ReceivedReply, is_error};
 use crate::workloads::run::{ClientAction, Completion, Invocation};
 
 /// The time that an operation gets once the load phase is over: this duration or this number of timeouts,
-/// whichever is longer.
+/// whichever is longer. A workload's `set_up` gets the same time, counted from its start.
 const GRACE: Duration = Duration::from_secs(60);
 const GRACE_TIMEOUTS: u32 = 12;
 

@@ -56,6 +56,8 @@ impl Engine {
         self.cast.client_nodes().len() - usize::from(self.cast.client_nodes().contains(&lost))
     }
 
+    /// Cuts a node off from its peers, but not from the services. A cut of only its incoming messages exposes a leader
+    /// whose heartbeats prevent an election although it can commit nothing.
     pub(super) fn cut_off(&mut self, now: Duration, node: usize) {
         // The one-way cuts come first. After a full cut, leadership could move to a node that has had
         // its turn, and a leader that never notices its deafness would pass.

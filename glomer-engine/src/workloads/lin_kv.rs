@@ -257,6 +257,7 @@ impl Workload for LinKv {
         Ok(KeyedOutput { key, value })
     }
 
+    /// A node performs a write, two `cas` and a read on a new key.
     /// The first `cas` keeps the value, so it must succeed even if it is retried.
     fn probe(&mut self, node: usize, done: usize) -> Option<Op> {
         if let Some(previous) = self.probes.previous() {

@@ -2,7 +2,7 @@
 //!
 //! Under a weak model, reads do not show the order of writes, so the checker sees no cycle. But the value that a key has
 //! in the end is its last write. If two transactions wrote the same two keys, and each wrote one of them last, each
-//! came after the other.
+//! came after the other. A value is final if the probes of `txn-rw-register` read it from all nodes.
 //!
 //! The probes read one key after the other, so a lagging node may apply a transaction between two reads. A pair therefore
 //! counts only if each value has outlasted a sighting of the other.

@@ -38,7 +38,11 @@ enum Outcome {
     Replaced(Box<Trial>),
 }
 
-/// Returns whether the shortcuts of a run may have decided its result.
+/// Returns whether the shortcuts of a run may have decided its result. A shortcut only slows nodes down, so it cannot
+/// cause a safety violation.
+///
+/// A run with `--what-if` is never repeated, because its message numbers would name other messages. Neither is a run
+/// that fails only a check of `Test::judge`, because that failure counts as an error, and not as slowness.
 pub fn is_needed(lab: &Lab<'_>, first: &Trial) -> bool {
     if first.run.epilogue.shortcuts.is_empty() || lab.changes_messages {
         return false;

@@ -1,5 +1,7 @@
 //! The last reads of a thread's probes, on a third key with a single message. Its poll commits the first offset of a
 //! log, which is usually 0. The thread then polls and lists it between two keys that nobody has sent to.
+//!
+//! A node that refuses such a request gets only a caveat. A node that replies must return the known key.
 
 use std::collections::VecDeque;
 

@@ -2,6 +2,9 @@
 //!
 //! The probes read each such key once, and a weak model allows any earlier value, or null. So the run reads a key
 //! again until all nodes return the same value.
+//!
+//! Nodes that never agree get only a caveat, because a weak model does not guarantee replication. But in a run without
+//! faults, a node is stuck if it keeps reading null for a key whose first write it acknowledged.
 
 use std::collections::BTreeMap;
 

@@ -3,6 +3,9 @@
 //! Each thread writes two new keys. Once reads have shown both, it overwrites the first twice in one transaction, and reads must show
 //! both keys again. Then the nodes must agree on the [old keys](super::old_keys). Last, each thread overwrites the first key
 //! of the next thread, and all nodes should show that.
+//!
+//! These transactions have fixed shapes. So under a weak model, a node that discards only transactions with a single
+//! write can pass.
 
 use std::collections::{BTreeMap, BTreeSet};
 

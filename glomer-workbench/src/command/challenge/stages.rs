@@ -209,7 +209,7 @@ impl Challenge {
             time_limit: Some(3 * SHORT),
             ..racing.clone()
         };
-        // Partitions excuse each missing reply.
+        // Partitions excuse each missing reply, so 3c and 6c also get a run without them.
         let without_partitions = Case {
             nemesis: None,
             ..base.clone()

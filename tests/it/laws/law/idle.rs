@@ -6,7 +6,7 @@ use crate::laws::catalogue::Behaviour;
 use crate::laws::tally::{Check, Tally};
 use crate::laws::terminal;
 
-/// Without probes, a replay of so many operations may pass with a caveat. docs/reference/verdicts.md has this limit.
+/// Without probes, a replay of so many operations may pass with a caveat. The judge's `SMALL` is the same limit.
 const SMALL: usize = 50;
 
 pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
