@@ -160,6 +160,7 @@ impl Rng {
 ///
 /// A stream that [draws by time](RandomStream::keyed) starts again at each instant, with a seed that follows
 /// from that time. So a draw does not depend on those of earlier instants, and survives the removal of their cause.
+/// Only runs of the engine in virtual time draw that way. A `Cluster` and real time have one sequence for each stream.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct RandomStream {
     #[serde(with = "RngState")]

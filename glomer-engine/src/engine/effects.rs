@@ -262,6 +262,7 @@ impl Engine {
     }
 
     /// Extends a partition to the services, if the run asks for that. A failover must leave them to the other nodes.
+    /// The partitions of custom faults count, too, but links that hold messages do not.
     fn reaching_services(&self, effect: Effect) -> Effect {
         let Effect::Partition(grudge) = &effect else {
             return effect;

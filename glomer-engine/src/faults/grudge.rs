@@ -146,6 +146,9 @@ pub(crate) fn isolation(node: usize, nodes: usize) -> Grudge {
 
 /// Adds the services to a partition, as if they ran beside a majority of the nodes. A node that hears no majority,
 /// counting itself, does not hear them. A node that no majority hears cannot reach them.
+///
+/// So if a cluster splits in half, all its nodes lose the services. Each partition counts by itself, even if several
+/// overlap.
 pub(crate) fn with_services(grudge: &Grudge, nodes: usize, services: &[usize]) -> Grudge {
     let mut extended = grudge.clone();
     for node in 0..nodes {

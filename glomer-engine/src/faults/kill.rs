@@ -11,6 +11,8 @@ use super::{Effect, Fault, Strike, Target};
 /// In virtual time, a kill may land inside a turn or a restart: at a message, or at a call on a file. A
 /// process keeps the writes that it has not synced; [`PowerLoss`](super::PowerLoss) drops them.
 ///
+/// The end of this fault, like that of a power loss or a wipe, restarts all dead nodes, whichever fault killed them.
+///
 /// If the fault may kill all nodes at once, the run ends that way: it kills all nodes at the acknowledgement
 /// of a write, restarts them, and reads.
 #[derive(Clone, Copy, Debug)]

@@ -15,6 +15,9 @@ const DOUBLINGS: f64 = 9.0;
 /// Makes the clocks of nodes run fast or slow, or leap ahead. A clock never goes back: after the
 /// fault, it runs at normal speed from its current time.
 ///
+/// A clock's speed changes by a factor of 1.1 to 3, and a leap is 0.1 s to 51 s long. That exceeds the margin of any
+/// usual lease, so the fault fails correct leases, too.
+///
 /// This fault needs nodes in virtual time. It affects every source of time of a node: `now`,
 /// `sleep`, timeouts and periodic functions.
 #[derive(Clone, Copy, Debug)]

@@ -115,6 +115,7 @@ impl Plan {
 impl NemesisOp {
     /// Takes the effects of a beginning fault off the spared nodes. Other nodes take their place, so that the run is as
     /// harsh as before, but only those that the end of the fault restores.
+    /// An aimed fault chose its node for that node's state, so it skips this turn instead.
     pub(super) fn spare(&mut self, plan: &Plan, at: Duration) {
         let name = self.fault.name();
         if !self.begins || !plan.spares_any(name) {

@@ -310,6 +310,9 @@ pub trait Workload: Clone + Send + Sync + Sized + 'static {
     /// the clients their own, otherwise a random one. The faults end at the time limit, so that the last
     /// operations can finish. Probes have fault-free links.
     ///
+    /// If the network has copied a request, an error leaves its outcome unknown, because the copy may still take
+    /// effect. Ordered links, changes to single messages and exhaustive tests still affect only messages between nodes.
+    ///
     /// To retry, [`perform`](Workload::perform) uses [`Call::timeout`], [`Client::sleep`] and [`Client::id`].
     fn clients_retry(&self) -> bool {
         false

@@ -19,6 +19,8 @@ use super::rules::{Role, Rules};
 use super::{Case, Concurrency, InReplay, duration};
 
 /// The usual number of runs of a regression test, including the recorded one.
+///
+/// Half of them are whole runs, so a passing test costs about as much as a search of 100 seeds.
 pub const NEIGHBOURS: u64 = 200;
 
 /// One in this many neighbours of a smallest run is a whole run.
@@ -85,6 +87,8 @@ impl Case {
             }
         }
 
+        // A schedule before version 15 lacks its size before shrinking. Its whole runs have its own nodes and
+        // clients, and the default length.
         let size = schedule.shrunk_from.clone().unwrap_or_else(|| RunSize {
             time_limit: Plan::TIME_LIMIT,
             ..schedule.run_size()

@@ -13,6 +13,7 @@ use crate::judge::Trial;
 /// The default limit.
 pub(crate) const USUAL_LIMIT: Duration = Duration::from_secs(30);
 /// Minimum limit of real time for nodes without the tracer. They reach it only if their handlers block or are slow.
+/// They get ten times the user's limit if that is more, because an unoptimised node needs far longer for its work.
 const MIN_TIME: Duration = Duration::from_secs(300);
 /// The experiments on the smallest run get one of this many shares of the limit, and shrinking gets the others. A low
 /// limit must not cost the explanation, so they get at least their share of the default.

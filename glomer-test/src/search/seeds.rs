@@ -1,4 +1,6 @@
 //! Runs the seeds of a search on its threads, and decides when to stop.
+//!
+//! The number of threads does not change the result of a search.
 
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};

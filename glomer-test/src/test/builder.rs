@@ -252,6 +252,7 @@ impl Test {
 
     /// Keeps one fault away from a node: `spare_from("wipe", "n0")`. The fault has its
     /// [name](crate::faults::Fault::name), and `"failover"` stands for [`require_failover`](Test::require_failover).
+    /// `"kill"` also covers power losses, and the crashes of [`exhaustive`](Test::exhaustive).
     ///
     /// The run panics if the node does not exist, or if the test has no fault of nodes with this name.
     pub fn spare_from(self, fault: &str, node: &str) -> Test {

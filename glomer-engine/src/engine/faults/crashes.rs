@@ -382,6 +382,7 @@ impl Crashes {
     }
 
     /// Counts a call on a file by a node that still starts, and halts the node if its restart crashes there.
+    /// No crash lands in a node's first start, so a run does not test the creation of a database.
     pub(crate) fn note_start_step(&mut self, now: Duration, node: usize, step: NodeStep) {
         if let Some(points) = &mut self.points {
             points.note_start_step(node);

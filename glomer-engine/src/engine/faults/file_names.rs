@@ -3,6 +3,10 @@
 //! A kill must not wait for a random name: no later step has it, and neither has a run of an edited node. The spelling
 //! of one name does not tell, but its [series] does. A series is *fixed* if it has several files, and their names differ
 //! at most in digits. Any other file is known only by its [shape].
+//!
+//! Two kinds of random names pass for fixed: that of a file from a node's first start, and one such as `x7fk-1`, in
+//! which a counter follows the random part. If an edit of the node changes such a name, a replay never reaches its
+//! crash point.
 
 use std::collections::BTreeMap;
 

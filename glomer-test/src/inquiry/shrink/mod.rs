@@ -13,6 +13,9 @@
 //! Either run could use up any budget, so the original and the short runs take turns, with slices that double. No
 //! schedule runs twice, so each turn continues where the last one stopped.
 //!
+//! A failure shrinks more slowly if its draws are not keyed by time, because each removal then changes all later ones.
+//! That holds for a schedule before version 12, and for timeouts that a library draws from its own generator.
+//!
 //! The end of faults, the recovery time and the final phase stay, since correct nodes fail without them. The
 //! smaller runs have probes only if the failure needs them, or if the probes alone show it and the cited
 //! operations alone do not.
