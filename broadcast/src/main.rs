@@ -26,7 +26,7 @@ fn read(state: &State) -> &BTreeSet<Json> {
 }
 
 #[handler("topology")]
-fn topology(_: &State, topology: BTreeMap<String, Vec<String>>) {}
+fn topology(topology: BTreeMap<String, Vec<String>>) {}
 
 fn main() -> std::process::ExitCode {
     glomer_runtime::Stdio::new().disk_or_memory().run::<State>()

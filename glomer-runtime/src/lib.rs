@@ -27,7 +27,7 @@
 //! }
 //!
 //! #[handler("topology")]
-//! fn topology(_: &State, topology: BTreeMap<String, Vec<String>>) {}
+//! fn topology(topology: BTreeMap<String, Vec<String>>) {}
 //!
 //! fn main() -> std::process::ExitCode {
 //!     # if true { return std::process::ExitCode::SUCCESS }

@@ -8,7 +8,6 @@ mod programs {
     mod counter;
     mod echo;
     mod election;
-    mod flooding;
     mod ids;
     mod logs;
     mod overcount;

@@ -51,8 +51,10 @@ pub(super) mod example {
 }
 
 /// Returns code as a page shows it. A snippet has `#[test]` in a comment, so that it does not run by itself.
+/// The README's `topology` has a state parameter here, because it would otherwise join every node of this test program.
 pub(super) fn as_shown(code: &str) -> String {
     code.replace("// #[test]", "#[test]")
+        .replace("fn topology(_: &State, ", "fn topology(")
 }
 
 pub(super) fn root() -> PathBuf {

@@ -50,7 +50,7 @@ fn read(state: &State) -> BTreeSet<u64> {
 }
 
 #[handler("topology")]
-fn topology(_: &State, topology: BTreeMap<String, Vec<String>>) {}
+fn topology(topology: BTreeMap<String, Vec<String>>) {}
 
 fn main() -> std::process::ExitCode {
     glomer_runtime::run::<State>()

@@ -28,7 +28,7 @@ fn read(state: &State) -> BTreeSet<u64> {
 }
 
 #[handler("topology")]
-fn topology(_: &State, topology: BTreeMap<String, Vec<String>>) {}
+fn topology(topology: BTreeMap<String, Vec<String>>) {}
 
 #[every("100ms")]
 fn repair(state: &mut State, cx: &Context) {
