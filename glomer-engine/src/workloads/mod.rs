@@ -216,8 +216,11 @@ pub trait Workload: Clone + Send + Sync + Sized + 'static {
     /// The run drops the future when a request exceeds the [`timeout`](Workload::timeout). It also drops an
     /// operation that does not end, such as one that retries for ever. That happens 60 s or twelve timeouts,
     /// whichever is longer, after the time limit, or after the operation's start if that is later.
-    /// The outcome is then unknown, and the run gets a caveat. An operation that has had 100,000 replies,
-    /// timeouts and sleeps only waits for that moment.
+    /// An operation that has had 100,000 replies, timeouts and sleeps only waits for that moment.
+    ///
+    /// By default, the operation first gets one more such period on a healed network. If it still does not end, its
+    /// outcome is unknown, and the run is invalid. So an operation that may rightly wait for ever must give up by itself.
+    /// The run only gets a caveat if it does not require progress, or if a fault has destroyed durable data.
     ///
     /// # Errors
     /// If the operation did not succeed: the error that a node replied with, or one of the
