@@ -10,18 +10,21 @@ env:
   # One program for all challenges. If empty, the workflow uses the binaries and examples of a Cargo
   # workspace whose names match the challenges, such as echo, unique-ids or maelstrom-broadcast.
   PROGRAM: ""
-  # `virtual` takes a moment for each challenge, and works for any Linux program on x86-64. `real`
-  # takes half a minute.
+  # `virtual`, the command's default, tries up to 20 seeds for each challenge, with a program in any
+  # language. With `real`, a run takes as long as under Maelstrom.
   CLOCK: virtual
   # The URL of Glomer's git repository. If empty, the workflow uses the repository and the commit of
   # glomer-runtime in Cargo.lock.
   GLOMER: ""
+  # Glomer needs Rust 1.100 or newer. This toolchain also builds your Rust programs.
+  RUSTUP_TOOLCHAIN: stable
 jobs:
   grade:
     runs-on: ubuntu-latest
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v6
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
       - uses: actions/cache/restore@v5
         id: cache
         with:
