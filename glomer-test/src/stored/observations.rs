@@ -21,7 +21,7 @@ pub struct Observations {
     /// The rules by which the run was judged.
     #[serde(default = "Rules::lenient")]
     pub rules: Rules,
-    /// Earlier versions had no such experiment.
+    /// What the liveness check found. An older file may lack it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub epilogue: Option<StoredEpilogue>,
     checked_states: Vec<Result<u64, String>>,
@@ -47,7 +47,7 @@ pub struct Observations {
     unhandled: Vec<ErrorEvent>,
     #[serde(skip_serializing_if = "Stderr::is_empty")]
     stderr: Stderr,
-    /// The failed checks of a test, and its notes. Earlier versions have both only under
+    /// The failed checks of a test, and its notes. A file without this key has both under
     /// `objections`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub of_test: Option<(Vec<FailedCheck>, Vec<String>)>,

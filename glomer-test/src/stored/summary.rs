@@ -18,6 +18,9 @@
 //! | `findings` | The fields of [`Observations`]. `unhandled` has the errors that no client saw. `stderr` has the uncaught `panics` in the logs, and the `stray_lines` of standard output. |
 //! | `findings.epilogue` | The fields of the engine's `Epilogue`, and `entries`: the length of `probes.edn`. |
 //!
+//! An older file may lack any key whose field has `#[serde(default)]`. For `is_incomplete` and `own_workload`, `false`
+//! therefore also means that the file does not say. Give each new field a default, so that such files still open.
+//!
 //! Printed commands come from `case`. For a run without that key, they come from the settings in `schedule.json`. The
 //! run of a `Cluster` has `"case": null` and no schedule, and keeps its stored verdict. A command that lacks a run's
 //! custom workload shows the stored results, even if it has a workload of the same name.
@@ -55,12 +58,12 @@ const SHOWN_ELSEWHERE: [&str; 5] = ["workload", "program", "nodes", "clock", "ne
 pub struct RunSummary {
     /// Verdict of the run.
     pub verdict: Option<String>,
-    /// Whether a problem such as a crash cut the run short. Earlier versions did not store it.
+    /// Whether a problem such as a crash cut the run short.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_incomplete: bool,
     /// The main reason why the run is not valid, in a sentence.
     pub reason: Option<String>,
-    /// The identity of that failure. Earlier versions did not store it.
+    /// The identity of that failure.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failure: Option<Identity>,
     /// Number of nodes.
@@ -75,11 +78,10 @@ pub struct RunSummary {
     pub seed: Option<u64>,
     /// Duration of the run in seconds, by its own clock.
     pub seconds: Option<f64>,
-    /// Whether the run ended before its final operations. Earlier versions did not store it.
+    /// Whether the run ended before its final operations.
     #[serde(default)]
     pub lacks_final_phase: Option<bool>,
-    /// A change to a message with which the run would have been valid, as for `--what-if`. Earlier
-    /// versions did not store it.
+    /// A change to a message with which the run would have been valid, as for `--what-if`.
     #[serde(default)]
     pub remedy: Option<String>,
     /// The events without which the run passed.
@@ -106,10 +108,10 @@ pub struct RunSummary {
     /// Problems that a test found beside its checkers.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub objections: Vec<String>,
-    /// What the judge needs beside the history. Earlier versions did not store it.
+    /// What the judge needs beside the history.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub findings: Option<Observations>,
-    /// Which faults took effect. Earlier versions did not store it.
+    /// Which faults took effect.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub impact: Option<Impact>,
     /// The command that reproduces the run of a test.
@@ -121,21 +123,21 @@ pub struct RunSummary {
     /// For a run of a search, the options of that search, without what the seed drew.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub search: Option<Vec<String>>,
-    /// Version of the Glomer that stored the run. Earlier versions stored neither it nor the fields
-    /// below, and no file of [events](super::events).
+    /// Version of the Glomer that stored the run. A run without this key also lacks the keys below, and a file
+    /// of [events](super::events).
     #[serde(default)]
     pub glomer: Option<String>,
     /// Name of the workload.
     #[serde(default)]
     pub workload: Option<String>,
-    /// Whether the workload is a custom one, whatever its name. Earlier versions did not store it.
+    /// Whether the workload is a custom one, whatever its name.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub own_workload: bool,
     /// What a replay needs besides the schedule. `None` for a run that has no schedule and cannot be
     /// checked again, such as that of a `Cluster`.
     #[serde(default)]
     pub case: Option<Case>,
-    /// The working directory of the command, in which it found its programs. Earlier versions did not store it.
+    /// The working directory of the command, in which it found its programs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub directory: Option<String>,
     /// Whether the run has not ended yet.
@@ -156,7 +158,7 @@ pub struct RunSummary {
     /// For each reason of the results, the numbers of the messages that it refers to.
     #[serde(default)]
     pub marked: Vec<Vec<u64>>,
-    /// For each of these reasons, the subjects of its lines. Earlier versions did not store them.
+    /// For each of these reasons, the subjects of its lines.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub subjects: Vec<Vec<Vec<Subject>>>,
     /// Why the original of a run with changed messages differs from the run that was stored earlier.

@@ -1,5 +1,5 @@
 //! Finds the stale reads, timeouts, copies, overtaken messages and kills that may have caused a failure.
-//! An explanation names only those that an experiment of `search::experiments::causes` has confirmed.
+//! An explanation names only those that an experiment of `inquiry::experiments::causes` has confirmed.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,6 +1,6 @@
 //! The trail of a write: the steps in which nodes gained and lost its value.
 //!
-//! `writes` chooses the writes of a failure, `search::experiments::trail` replays the run with markers for their values, and
+//! `writes` chooses the writes of a failure, `inquiry::experiments::trail` replays the run with markers for their values, and
 //! `rows` reads that replay. A trail says what was seen, not who is guilty. It comes from the text of states,
 //! so no verdict may depend on it.
 
