@@ -24,7 +24,7 @@ fn init(state: &mut State, cx: &Context) -> Result<(), Error> {
     state.doubles.start_on_disk(cx)?;
     state.squares.start_on_disk(cx)?;
 
-    // The changelog's step for a set that had a log with a custom name.
+    // The step in `docs/upgrading.md` for a set that had a log with a custom name.
     for (_, (_, values)) in cx.disk().entries::<(IgnoredAny, Vec<u64>)>("squares", ..)? {
         for value in values {
             state.squares.insert(cx, value);
