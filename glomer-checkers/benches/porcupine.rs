@@ -21,19 +21,24 @@ use glomer_runtime::Rng;
 
 /// An operation with its positions in the history.
 struct Operation {
-    client: usize,
     f: &'static str,
     key: usize,
     value: String,
     call: usize,
-    end: usize,
+    /// `None` after a timeout.
+    end: Option<usize>,
 }
 
+/// Writes that never repeat a value. 2 % of them time out.
+const UNIQUE: &str = "put, unique, 2 % timeouts";
+
 /// The histories: clients, operations, operations on a key, and the function that changes a value.
-const HISTORIES: [(usize, usize, usize, &str); 6] = [
+const HISTORIES: [(usize, usize, usize, &str); 8] = [
     (10, 1_000, 100, "put"),
     (10, 10_000, 100, "put"),
     (10, 100_000, 100, "put"),
+    (10, 5_000, 5_000, UNIQUE),
+    (10, 50_000, 50_000, UNIQUE),
     (10, 10_000, 100, "append"),
     (50, 300, 300, "append"),
     (50, 3_000, 300, "append"),
@@ -56,7 +61,7 @@ fn main() {
             Ok(()) => run(folder.path(), &operations),
             Err(why) => why.to_owned(),
         };
-        println!("| {clients} | {size} | `{change}` | {ours} | {theirs} |");
+        println!("| {clients} | {size} | {change} | {ours} | {theirs} |");
     }
 }
 
@@ -84,7 +89,9 @@ fn drawn(clients: usize, size: usize, share: usize, change: &'static str) -> Vec
                 }
             }
             Some((number, true)) => {
-                operations[*number].end = moment;
+                let operation = &mut operations[*number];
+                let times_out = change == UNIQUE && operation.f == "put" && rng.chance(0.02);
+                operation.end = (!times_out).then_some(moment);
                 in_flight[client] = None;
             }
             None if operations.len() < size => {
@@ -93,13 +100,13 @@ fn drawn(clients: usize, size: usize, share: usize, change: &'static str) -> Vec
                     "put" => rng.below(5).to_string(),
                     _ => format!("{number} "),
                 };
+                let write = if change == UNIQUE { "put" } else { change };
                 operations.push(Operation {
-                    client,
-                    f: if rng.chance(0.5) { "get" } else { change },
+                    f: if rng.chance(0.5) { "get" } else { write },
                     key: number / share,
                     value,
                     call: moment,
-                    end: 0,
+                    end: None,
                 });
                 in_flight[client] = Some((number, false));
             }
@@ -112,18 +119,18 @@ fn drawn(clients: usize, size: usize, share: usize, change: &'static str) -> Vec
 /// Returns the history as Jepsen records it.
 fn recorded(operations: &[Operation]) -> History {
     let mut ops: Vec<(usize, Op)> = Vec::with_capacity(2 * operations.len());
-    for operation in operations {
-        for (kind, at) in [
-            (OpType::Invoke, operation.call),
-            (OpType::Ok, operation.end),
-        ] {
+    for (operation, process) in operations.iter().zip(0..) {
+        let end = operation.end.map(|end| (OpType::Ok, end));
+        for (kind, at) in [(OpType::Invoke, operation.call)].into_iter().chain(end) {
             let value = match (operation.f, kind) {
                 ("get", OpType::Invoke) => Edn::Nil,
                 _ => operation.value.as_str().into(),
             };
             let value = Edn::vector([Edn::from(operation.key), value]);
-            let process = Process::Client(operation.client as u64);
-            ops.push((at, Op::new(kind, process, operation.f, value)));
+            ops.push((
+                at,
+                Op::new(kind, Process::Client(process), operation.f, value),
+            ));
         }
     }
     ops.sort_by_key(|(at, _)| *at);
@@ -179,7 +186,6 @@ fn build(folder: &Path) -> Result<(), &'static str> {
 fn run(folder: &Path, operations: &[Operation]) -> String {
     let mut text = String::new();
     for Operation {
-        client,
         f,
         key,
         value,
@@ -187,7 +193,9 @@ fn run(folder: &Path, operations: &[Operation]) -> String {
         end,
     } in operations
     {
-        let _ = writeln!(text, "{client}\t{f}\t{key}\t{value}\t{call}\t{end}");
+        // As in Porcupine's own tests, an operation that timed out returns after all others.
+        let end = end.unwrap_or(usize::MAX >> 1);
+        let _ = writeln!(text, "{f}\t{key}\t{value}\t{call}\t{end}");
     }
     fs::write(folder.join("history"), text).unwrap();
     let output = Command::new(folder.join("versus"))

@@ -31,12 +31,18 @@ const NO_ORDER: &str = "sequentially_consistent";
 const NULL_READS: &str = "null-reads";
 /// The same, with one write skew at the end.
 const WRITE_SKEW: &str = "null-reads-and-write-skew";
+/// One register with unique values. 2 % of the writes time out.
+const TIMEOUTS: &str = "one-register-with-timeouts";
+/// One register with unique values, and a read of a value that nobody wrote.
+const UNWRITTEN: &str = "one-register-with-unwritten-read";
 /// The time after which larger histories are skipped.
 const LONGEST: Duration = Duration::from_secs(60);
 
 /// The checkers, and the consistency model for transactions.
-const CHECKERS: [(&str, Option<&str>); 25] = [
+const CHECKERS: [(&str, Option<&str>); 27] = [
     ("lin-kv", None),
+    (TIMEOUTS, None),
+    (UNWRITTEN, Some("sequential")),
     ("txn-list-append", None),
     ("txn-list-append", Some("serializable")),
     ("txn-list-append", Some("causal")),
@@ -183,9 +189,11 @@ fn one(object: &str, model: &str, size: usize) {
         return no_order(size as u64 - 1);
     }
     let has_null_reads = [NULL_READS, WRITE_SKEW].contains(&object);
-    let is_valid = !has_null_reads || model == "snapshot-isolation";
+    let is_valid = object != UNWRITTEN && (!has_null_reads || model == "snapshot-isolation");
     let (object, history) = if has_null_reads {
         ("txn-rw-register", null_reads(size, object == WRITE_SKEW))
+    } else if [TIMEOUTS, UNWRITTEN].contains(&object) {
+        ("lin-kv", one_register(size, object == UNWRITTEN))
     } else {
         (object, history(object, size))
     };
@@ -269,6 +277,39 @@ fn null_reads(size: usize, has_write_skew: bool) -> History {
         }
         recorder.finish(0);
         recorder.finish(1);
+    }
+    History(recorder.ops)
+}
+
+fn one_register(size: usize, has_unwritten_read: bool) -> History {
+    let rng = Rng::seeded(1);
+    let mut recorder = Recorder {
+        ops: Vec::with_capacity(2 * size),
+        in_flight: vec![None; CLIENTS as usize],
+    };
+    let mut value = Edn::Nil;
+    for number in 0..size {
+        let client = rng.below(CLIENTS);
+        if has_unwritten_read && number == size / 2 {
+            recorder.operation(client, "read", Edn::Nil, Edn::Int(-1));
+        } else if number > 0 && rng.chance(0.5) {
+            recorder.operation(client, "read", Edn::Nil, value.clone());
+        } else {
+            value = number.into();
+            if !has_unwritten_read && rng.chance(0.02) {
+                recorder.note(
+                    CLIENTS + number as u64,
+                    OpType::Invoke,
+                    "write",
+                    value.clone(),
+                );
+            } else {
+                recorder.operation(client, "write", value.clone(), value.clone());
+            }
+        }
+    }
+    for client in 0..CLIENTS {
+        recorder.finish(client);
     }
     History(recorder.ops)
 }

@@ -9,6 +9,7 @@ mod consistency;
 pub(crate) mod counter;
 pub(crate) mod exceptions;
 mod final_reads;
+pub(crate) mod graph;
 mod grouped;
 pub(crate) mod kafka;
 mod lock;

@@ -53,15 +53,14 @@ func main() {
 	lines := bufio.NewScanner(file)
 	lines.Buffer(nil, 1<<24)
 	for lines.Scan() {
-		// client, function, key, value, call, return
+		// function, key, value, call, return
 		fields := strings.Split(lines.Text(), "\t")
 		operation := porcupine.Operation{
-			Input:  request{fields[1], fields[2], fields[3]},
-			Output: fields[3],
+			Input:  request{fields[0], fields[1], fields[2]},
+			Output: fields[2],
 		}
-		fmt.Sscan(fields[0], &operation.ClientId)
-		fmt.Sscan(fields[4], &operation.Call)
-		fmt.Sscan(fields[5], &operation.Return)
+		fmt.Sscan(fields[3], &operation.Call)
+		fmt.Sscan(fields[4], &operation.Return)
 		history = append(history, operation)
 	}
 	var times []float64

@@ -128,6 +128,8 @@ pub(crate) struct Searched<'h, M: Model> {
     /// The operations that took effect, may have, or failed and show something, in the order of
     /// their invocations. `found` refers to them by their index here.
     pub(crate) operations: Operations<'h, M>,
+    /// The other operations: those that failed, and indeterminate writes that nothing observes.
+    pub(crate) left_out: Operations<'h, M>,
     pub(crate) found: Found,
     model: &'h M,
     space: Space<'h, M>,
@@ -149,10 +151,15 @@ pub(crate) fn search_each<'h, M: Model>(
     let searched = objects
         .into_iter()
         .enumerate()
-        .map(|(index, (key, mut operations))| {
-            operations.retain(|operation| {
-                operation.outcome != Outcome::Fail || model.shown(operation).is_some()
-            });
+        .map(|(index, (key, operations))| {
+            let (mut operations, mut left_out): (Operations<'h, M>, Operations<'h, M>) =
+                operations.into_iter().partition(|operation| {
+                    operation.outcome != Outcome::Fail || model.shown(operation).is_some()
+                });
+            // All endings would list the pending writes.
+            if one {
+                left_out.extend(model.take_unobserved_writes(&mut operations));
+            }
             let mut space = Space::new(model, model.initial(&key));
             let calls: Vec<Call> = operations
                 .iter()
@@ -172,7 +179,7 @@ pub(crate) fn search_each<'h, M: Model>(
             } else {
                 MAX_STEPS
             };
-            let mut found = search(&mut space, &calls, &mut steps, one);
+            let mut found = search(&mut space, &calls, &mut steps, one && outdated.is_none());
             if let (Found::TooMany { .. }, Some([call, by, write])) = (&found, outdated) {
                 found = Found::Stuck {
                     call,
@@ -190,6 +197,7 @@ pub(crate) fn search_each<'h, M: Model>(
                 found,
                 key,
                 operations,
+                left_out,
                 model,
                 space,
             }
@@ -229,11 +237,15 @@ impl<M: Model> Searched<'_, M> {
                 seen,
                 room,
             } => {
+                // A write that the search left out may also have set the state.
+                let is_complete =
+                    (self.left_out.iter()).all(|other| other.outcome == Outcome::Fail);
+                let seen = if is_complete { seen.as_slice() } else { &[] };
                 let states = seen.iter().map(|state| self.space.state(*state));
                 let model = self.model;
                 let operations = &self.operations;
                 let reason = explain(model, operations, *call, *room, states, history);
-                Some(match self.failed_cause(history, *call, before) {
+                Some(match self.failed_cause(*call, before) {
                     None => reason,
                     Some(failed) => {
                         let words = model.words(&failed.op, None);
@@ -272,12 +284,11 @@ impl<M: Model> Searched<'_, M> {
     }
 
     /// Finds the only operation that would have made this one possible, if it is recorded as failed.
-    fn failed_cause<'h>(
+    fn failed_cause(
         &self,
-        history: &'h TypedHistory<M::Op, M::Output>,
         stuck: usize,
         before: &[Ending],
-    ) -> Option<&'h Operation<M::Op, M::Output>> {
+    ) -> Option<&Operation<M::Op, M::Output>> {
         let model = self.model;
         let stuck = self.operations[stuck];
         // An error that no order explains is more likely wrong itself.
@@ -285,10 +296,10 @@ impl<M: Model> Searched<'_, M> {
             return None;
         }
 
-        let mut candidates = history.iter().filter(|other| {
+        let all = self.operations.iter().chain(&self.left_out).copied();
+        let mut candidates = all.filter(|other| {
             other.invoked != stuck.invoked
                 && stuck.completed.is_none_or(|end| other.invoked < end)
-                && model.key(&other.op) == self.key
                 && before.iter().any(|ending| {
                     let after = model.step(self.state(ending), &other.op, None);
                     after.is_some_and(|state| {

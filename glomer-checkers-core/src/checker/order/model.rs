@@ -4,6 +4,7 @@ use std::fmt::Debug;
 use std::hash::Hash;
 
 use crate::history::typed::Operation;
+use crate::verdict::Reason;
 
 /// The sequential behavior of an object: what its operations return if they run one after the
 /// other. [`linearizable`](super::linearizable) and
@@ -125,6 +126,26 @@ pub trait Model {
         &self,
         operations: &[&Operation<Self::Op, Self::Output>],
     ) -> Option<[usize; 3]> {
+        let _ = operations;
+        None
+    }
+
+    /// Removes and returns the indeterminate writes on which no result can depend. `operations` are those of one object.
+    #[doc(hidden)]
+    fn take_unobserved_writes<'h>(
+        &self,
+        operations: &mut Vec<&'h Operation<Self::Op, Self::Output>>,
+    ) -> Vec<&'h Operation<Self::Op, Self::Output>> {
+        let _ = operations;
+        Vec::new()
+    }
+
+    /// Says why the operations of one object are not sequentially consistent, if no search is needed for that.
+    #[doc(hidden)]
+    fn refute_sequential(
+        &self,
+        operations: &[&Operation<Self::Op, Self::Output>],
+    ) -> Option<Reason> {
         let _ = operations;
         None
     }

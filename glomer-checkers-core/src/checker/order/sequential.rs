@@ -94,16 +94,29 @@ pub fn sequentially_consistent<M: Model>(
         .iter()
         .map(|operation| operation.process)
         .collect();
-    let objects = by_object(model, &operations);
+    let mut objects = by_object(model, &operations);
+    for operations in &mut objects {
+        model.take_unobserved_writes(operations);
+    }
+    let with_figures = |validity: Validity| {
+        Verdict::new(validity)
+            .figure("object-count", objects.len())
+            .figure("process-count", processes.len())
+    };
+    if let Some(reason) = objects
+        .iter()
+        .find_map(|object| model.refute_sequential(object))
+    {
+        return with_figures(Validity::False).because(reason);
+    }
+
     let words = |operation: &Operation<M::Op, M::Output>| {
         let words = model.words(&operation.op, model.shown(operation));
         let index = operation.invoked.index;
         phrase!("{} ({})", words, aside(index))
     };
     let (validity, stuck) = decide(model, &objects);
-    let verdict = Verdict::new(validity)
-        .figure("object-count", objects.len())
-        .figure("process-count", processes.len());
+    let verdict = with_figures(validity);
     let heads: Vec<Phrase> = stuck.iter().map(|operation| words(operation)).collect();
     let indices = stuck.iter().map(|operation| operation.invoked.index);
     match validity {

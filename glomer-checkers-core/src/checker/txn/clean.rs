@@ -21,8 +21,8 @@
 
 use rustc_hash::FxHashMap;
 
-use super::graph::Edges;
 use super::transactions::Mop;
+use crate::checker::graph::Edges;
 use crate::edn::Edn;
 use crate::history::OpType;
 

@@ -13,10 +13,10 @@
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::graph::Edges;
 use super::transactions::Entry;
 use super::txn_history::TxnHistory;
 use super::why::Dependency;
+use crate::checker::graph::Edges;
 use crate::edn::Edn;
 use crate::history::{Excerpt, OpType};
 

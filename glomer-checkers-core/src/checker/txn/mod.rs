@@ -39,7 +39,6 @@ mod append_order;
 mod clean;
 mod crossed;
 mod findings;
-mod graph;
 mod initial;
 mod internal;
 mod meaning;

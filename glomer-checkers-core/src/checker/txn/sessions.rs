@@ -37,10 +37,10 @@ use crate::edn::Edn;
 use crate::history::typed::Moment;
 use crate::history::{Excerpt, OpType};
 
-use super::graph::{Edges, Graph};
 use super::transactions::{Entry, Mop, Transaction};
 use super::txn_history::TxnHistory;
 use super::why::Dependency;
+use crate::checker::graph::{Edges, Graph};
 
 /// The maximum number of edges that the search visits.
 const MAX_EDGES: usize = 1_000_000_000;

@@ -6,10 +6,10 @@
 use rustc_hash::FxHashMap;
 
 use super::crossed;
-use super::graph::Edges;
 use super::transactions::{Entry, Transaction};
 use super::txn_history::TxnHistory;
 use super::why::Dependency;
+use crate::checker::graph::Edges;
 use crate::edn::Edn;
 use crate::history::{Excerpt, OpType};
 

@@ -85,12 +85,11 @@ pub(super) fn registers_from(
         .figure("results", Edn::Map(results))
         .figure("failures", Edn::Vector(failures));
     // Maelstrom accepts the history only if Knossos accepts every key.
-    let is_accepted = !history.is_foreign()
-        && found.iter().all(is_of_maelstrom)
+    let is_accepted = (history.is_foreign() || found.iter().all(is_of_maelstrom))
         && (found.iter()).all(|register| is_valid(register) || register.model().is_exact());
     let reasons = found.iter().filter_map(|register| {
         let reason = register.reason(history)?;
-        let reason = match (never_written(history, register, &reason), better_initial) {
+        let reason = match (never_written(register, &reason), better_initial) {
             (Some(text), Some(value)) => reason.because(
                 format!("{text} If registers begin with it, add `--initial-value '{value}'`."),
                 [],
@@ -102,13 +101,31 @@ pub(super) fn registers_from(
             (Some(text), None) => reason.because(text, []),
             (None, None) => reason,
         };
-        Some(if is_accepted && register.validity() == Validity::False {
-            reason.accepted_by_maelstrom()
-        } else {
+        Some(if !is_accepted || register.validity() != Validity::False {
             reason
+        } else if history.is_foreign() {
+            reason.because(stricter_than_knossos(register), [])
+        } else {
+            reason.accepted_by_maelstrom()
         })
     });
     reasons.fold(verdict, Verdict::because)
+}
+
+/// Says why Knossos accepts an invalid register.
+fn stricter_than_knossos(register: &Register<'_>) -> String {
+    let mut results = register
+        .operations
+        .iter()
+        .filter_map(|operation| operation.output());
+    let option = if results.any(|result| result.value.is_nil()) {
+        " If nil stands for an unknown result, add `--nil-reads unknown`."
+    } else {
+        ""
+    };
+    format!(
+        "Glomer is stricter than Knossos here, which ignores failed operations and reads of nil.{option}"
+    )
 }
 
 /// Returns whether Maelstrom could have recorded the operations: its clients never get `false`.
@@ -120,22 +137,15 @@ fn is_of_maelstrom(register: &Register<'_>) -> bool {
 }
 
 /// Returns a sentence for a read whose value no successful operation wrote, unless the reason cites a failed one.
-fn never_written(
-    history: &TypedHistory<Op, KeyedOutput>,
-    register: &Register<'_>,
-    reason: &Reason,
-) -> Option<String> {
+fn never_written(register: &Register<'_>, reason: &Reason) -> Option<String> {
     let Found::Stuck { call, .. } = register.found else {
         return None;
     };
     let stuck = register.operations[call];
     let value = &stuck.output()?.value;
-    let writes = |operation: &Operation<Op, KeyedOutput>| {
-        operation.op.key == stuck.op.key
-            && match &operation.op.f {
-                Function::Read | Function::Get | Function::Append(_) | Function::Add(_) => false,
-                Function::Write(new) | Function::Cas(_, new) => new == value,
-            }
+    let writes = |operation: &Operation<Op, KeyedOutput>| match &operation.op.f {
+        Function::Read | Function::Get | Function::Append(_) | Function::Add(_) => false,
+        Function::Write(new) | Function::Cas(_, new) => new == value,
     };
     let mut functions = register.operations.iter().map(|operation| &operation.op.f);
     let computes = functions.any(|f| matches!(f, Function::Append(_) | Function::Add(_)));
@@ -154,7 +164,11 @@ fn never_written(
         Edn::Nil => String::new(),
         key => format!(" to key {}", Excerpt(key)),
     };
-    let failed = Vec::from_iter(history.iter().filter(|operation| writes(operation)));
+    let failed = register
+        .left_out
+        .iter()
+        .filter(|operation| writes(operation));
+    let failed: Vec<_> = failed.collect();
     let cited = reason.operations();
     let writers = match failed[..] {
         [] => "No operation wrote",

@@ -9,6 +9,7 @@ mod outdated_reads;
 mod parts;
 mod sums;
 mod texts;
+mod value_order;
 mod versions;
 
 pub use check::registers;

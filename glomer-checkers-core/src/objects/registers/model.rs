@@ -18,10 +18,12 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use super::operation::{Function, KeyedOp as Op, KeyedOutput};
 use super::outdated_reads;
 use super::texts::{computes, integer, text};
+use super::value_order;
 use crate::checker::{Effect, Model};
 use crate::edn::Edn;
 use crate::history::typed::{Operation, Outcome, TypedHistory};
 use crate::history::{HAD_NO_VALUE, HAD_VALUE, REFUSED};
+use crate::verdict::Reason;
 
 /// Registers that all start with the same value.
 pub(super) struct Registers {
@@ -384,6 +386,41 @@ impl Model for Registers {
         }
         let may_be_initial = |value: &Edn| is_unknown(&self.initial.0) || self.initial.0 == *value;
         outdated_reads::find(operations, may_be_initial)
+    }
+
+    fn take_unobserved_writes<'h>(
+        &self,
+        operations: &mut Vec<&'h Operation<Op, KeyedOutput>>,
+    ) -> Vec<&'h Operation<Op, KeyedOutput>> {
+        let mut observed = FxHashSet::default();
+        for operation in operations.iter() {
+            // A sum, a refused `cas` and a deletion that found a value may depend on any write.
+            if self.has_computed_values
+                || self.is_mismatch(self.shown(operation))
+                || had_value(&operation.op, operation.output()).is_some()
+            {
+                return Vec::new();
+            }
+            match (&operation.op.f, operation.output()) {
+                (Function::Cas(from, _), _) => observed.insert(from),
+                (Function::Read | Function::Get, Some(read)) => observed.insert(&read.value),
+                _ => continue,
+            };
+        }
+        let is_unobserved = |value: &Edn| !value.is_nil() && !observed.contains(value);
+        let unobserved = operations.extract_if(.., |operation| {
+            operation.outcome == Outcome::Info
+                && matches!(&operation.op.f, Function::Write(value) if is_unobserved(value))
+        });
+        unobserved.collect()
+    }
+
+    fn refute_sequential(&self, operations: &[&Operation<Op, KeyedOutput>]) -> Option<Reason> {
+        if self.has_computed_values {
+            return None;
+        }
+        let initial = Some(&self.initial.0).filter(|initial| !is_unknown(initial));
+        value_order::refute(self, operations, initial)
     }
 
     fn words(&self, op: &Op, output: Option<&KeyedOutput>) -> String {

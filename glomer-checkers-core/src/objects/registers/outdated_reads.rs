@@ -9,7 +9,7 @@ use super::operation::{Function, KeyedOp, KeyedOutput};
 use crate::edn::Edn;
 use crate::history::typed::{Operation, Outcome};
 
-type RegisterOp = Operation<KeyedOp, KeyedOutput>;
+pub(super) type RegisterOp = Operation<KeyedOp, KeyedOutput>;
 
 /// Returns the positions of a stale read, of an acknowledged write that replaced its value, and of that value's write.
 ///
@@ -60,7 +60,7 @@ pub(super) fn find(
 }
 
 /// Returns the value that an operation has written, or may have.
-fn written(operation: &RegisterOp) -> Option<&Edn> {
+pub(super) fn written(operation: &RegisterOp) -> Option<&Edn> {
     match &operation.op.f {
         Function::Write(value) | Function::Cas(_, value) if operation.outcome != Outcome::Fail => {
             Some(value)

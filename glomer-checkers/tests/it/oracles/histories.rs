@@ -113,10 +113,20 @@ pub(super) struct Turn {
 /// `perform`. Only the oracle knows whether a bug shows.
 pub(super) fn small<State: Clone, Op>(
     rng: &Rng,
+    state: State,
+    perform: impl Fn(&mut State, Turn) -> Op,
+) -> (Vec<Call<Op>>, State) {
+    troubled(rng, 0.12, state, perform)
+}
+
+/// Like [`small`], with this share of timeouts, and of failures.
+pub(super) fn troubled<State: Clone, Op>(
+    rng: &Rng,
+    trouble: f64,
     mut state: State,
     perform: impl Fn(&mut State, Turn) -> Op,
 ) -> (Vec<Call<Op>>, State) {
-    let mut timed = timings(rng, rng.range(3..9), rng.range(1..5), 0.12);
+    let mut timed = timings(rng, rng.range(3..9), rng.range(1..5), trouble);
     let [reorders, loses, errs] = [0.3, 0.4, 0.6].map(|share| rng.chance(share));
     if reorders {
         rng.shuffle(&mut timed);

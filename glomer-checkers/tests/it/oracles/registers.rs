@@ -2,7 +2,7 @@
 
 use glomer_runtime::Rng;
 
-use super::histories::{Call, Noted, or_nil, small};
+use super::histories::{Call, Noted, append, or_nil, small, troubled};
 use super::orders::has_order;
 use super::{compare, validity};
 
@@ -154,6 +154,64 @@ fn unknown_initial_values() {
             },
         );
     }
+}
+
+/// Returns operations on key 0 that write each value once, with many timeouts.
+fn unique_values(rng: &Rng, initial: Option<u64>) -> Vec<Call<Op>> {
+    let (calls, _) = troubled(rng, 0.25, [initial, None], |registers, turn| {
+        let other = Some(rng.below(6)).filter(|value| *value > 0);
+        let seen = if turn.is_buggy { other } else { registers[0] };
+        let from = rng.range(1..4);
+        let op = match rng.below(7) {
+            0..3 => Op::Read(0, seen),
+            3..6 => Op::Write(0, turn.number),
+            _ => Op::Cas {
+                key: 0,
+                from,
+                to: turn.number,
+                matched: seen == Some(from),
+            },
+        };
+        apply(registers, op);
+        op
+    });
+    calls
+}
+
+#[test]
+fn leaving_out_unobserved_writes_changes_no_verdict() {
+    // Only a history of more than 500 operations takes that shortcut.
+    let padded = |rng: &Rng| {
+        let mut calls = unique_values(rng, None);
+        (0..500).for_each(|_| append(&mut calls, Op::Read(1, None), false));
+        calls
+    };
+    compare("lin-kv", padded, |calls| {
+        has_order(&calls[..calls.len() - 500], Call::precedes, step).into()
+    });
+}
+
+#[test]
+fn the_order_of_unique_values_refutes_only_what_is_not_sequential() {
+    let precedes =
+        |one: &Call<Op>, other: &Call<Op>| one.process == other.process && one.precedes(other);
+    compare(
+        "lin-kv sequential",
+        |rng| unique_values(rng, None),
+        |calls| has_order(calls, precedes, step).into(),
+    );
+    compare(
+        "lin-kv sequential from any value",
+        |rng| unique_values(rng, Some(rng.range(1..4))),
+        |calls| {
+            let fits = |initial| {
+                has_order(calls, precedes, |state: &mut Option<Registers>, call| {
+                    step(state.get_or_insert([initial, None]), call)
+                })
+            };
+            (1..10).map(Some).chain([None]).any(fits).into()
+        },
+    );
 }
 
 #[test]

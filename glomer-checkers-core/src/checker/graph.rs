@@ -7,32 +7,32 @@ const STARTS: usize = 64;
 
 /// The constraints, as edges of a graph. Besides accesses, it contains nodes that represent several
 /// accesses.
-pub(super) struct Edges {
-    pub(super) all: Vec<(u32, u32)>,
-    pub(super) nodes: u32,
+pub(crate) struct Edges {
+    pub(crate) all: Vec<(u32, u32)>,
+    pub(crate) nodes: u32,
 }
 
 impl Edges {
-    pub(super) fn add(&mut self, from: Option<u32>, to: u32) {
+    pub(crate) fn add(&mut self, from: Option<u32>, to: u32) {
         if let Some(from) = from.filter(|from| *from != to) {
             self.all.push((from, to));
         }
     }
 
-    pub(super) fn node(&mut self) -> u32 {
+    pub(crate) fn node(&mut self) -> u32 {
         self.nodes += 1;
         self.nodes - 1
     }
 
     /// Adds a node that follows both `before` and `node`.
-    pub(super) fn after(&mut self, before: Option<u32>, node: u32) -> u32 {
+    pub(crate) fn after(&mut self, before: Option<u32>, node: u32) -> u32 {
         let after = self.node();
         self.add(before, after);
         self.add(Some(node), after);
         after
     }
 
-    pub(super) fn graph(self) -> Graph {
+    pub(crate) fn graph(self) -> Graph {
         let mut starts = vec![0_u32; self.nodes as usize + 1];
         for (from, _) in &self.all {
             starts[*from as usize + 1] += 1;
@@ -51,7 +51,7 @@ impl Edges {
     }
 }
 
-pub(super) struct Graph {
+pub(crate) struct Graph {
     /// The index in `ends` at which the edges of each node start.
     starts: Vec<u32>,
     ends: Vec<u32>,
@@ -66,7 +66,7 @@ impl Graph {
 
     /// Returns the strongly connected components (Tarjan's algorithm), the smallest first, or
     /// `None` if the search exceeds its budget.
-    pub(super) fn cycles(&self, budget: &mut usize) -> Option<Vec<Vec<u32>>> {
+    pub(crate) fn cycles(&self, budget: &mut usize) -> Option<Vec<Vec<u32>>> {
         const NEW: u32 = u32::MAX;
         *budget = budget.checked_sub(self.ends.len() + self.starts.len())?;
         let count = self.starts.len() - 1;
@@ -122,7 +122,7 @@ impl Graph {
     }
 
     /// Returns a short cycle within a strongly connected component.
-    pub(super) fn shortest(&self, among: &[u32]) -> Vec<u32> {
+    pub(crate) fn shortest(&self, among: &[u32]) -> Vec<u32> {
         let mut among = among.to_vec();
         among.sort();
         let starts = among.iter().take(STARTS);
