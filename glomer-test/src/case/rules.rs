@@ -1,6 +1,6 @@
 //! The few rules in which runs differ, by their purpose and by what the user accepts.
 //!
-//! `docs/reference/verdicts.md` lists them.
+//! `docs/reference/verdicts.md` lists the main ones.
 
 use serde::{Deserialize, Serialize};
 

@@ -21,8 +21,7 @@ pub fn check(lab: &Lab<'_>, mut inquiry: Inquiry, wants_states: bool) -> Inquiry
     let trial = &inquiry.trial;
     let is_in_process = lab.nodes.hosting(trial) == Hosting::InProcess;
     if trial.can_run_again() && !lab.can_run_again(trial) && lab.limits(trial).is_some() {
-        let note =
-            "Not shrunk: the message loop makes each run slow. `glomer shrink` shrinks it anyway.";
+        let note = "Not shrunk: the message loop makes each run slow.";
         inquiry.notes.push(note.to_owned());
     }
     // A process that hangs would hang as long again. Nodes in this process have no logs without a repetition.

@@ -189,7 +189,7 @@ mod slow {
             let text = tests.refused().unwrap().to_string();
             assert_eq!(tests.smallest().is_some(), shrinks, "{text}");
             assert_eq!(
-                text.contains("`glomer shrink` shrinks it"),
+                text.contains("Not shrunk: the message loop"),
                 !shrinks,
                 "{text}"
             );
