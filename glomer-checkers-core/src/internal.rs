@@ -54,10 +54,10 @@ pub mod objects {
     pub use crate::objects::guess::{advice, likely};
     pub use crate::objects::ids::{Generate, unique_ids};
     pub use crate::objects::inconclusive::{has_reads, nothing, requiring_reads};
-    pub use crate::objects::independent::split as split_keys;
+    pub use crate::objects::independent::{has_pairs, split as split_keys};
     pub use crate::objects::locks::{AcquireOrRelease, fenced_lock, mutex};
     pub use crate::objects::logs::{LogsOp, LogsOutput, logs};
-    pub use crate::objects::nil_reads::QUESTION;
+    pub use crate::objects::question::QUESTION;
     pub use crate::objects::queues::{EnqueueOrDequeue, queues};
     pub use crate::objects::registers::integer;
     pub use crate::objects::sets::set;

@@ -108,7 +108,8 @@ pub struct Reason {
     written: Option<Edn>,
     /// The first value that a node lacks, and the index of the line on its messages, if any.
     missing: Option<(Carried, Option<usize>)>,
-    is_accepted_by_maelstrom: bool,
+    /// The last line, if a known checker accepts the history.
+    acceptance: Option<&'static str>,
     is_whole: bool,
     is_of_convergence: bool,
     source: Source,
@@ -126,6 +127,8 @@ impl PartialEq for Source {
 
 /// The last line of a reason that exists only here.
 const MAELSTROM_ACCEPTS: &str = "Maelstrom would accept this.";
+/// The same for a history that is not of a run. Maelstrom uses Jepsen's checkers.
+const JEPSEN_ACCEPTS: &str = "Glomer is stricter than Jepsen here.";
 
 /// A line of a [`Reason`].
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -167,7 +170,7 @@ impl Reason {
             keys: Vec::new(),
             written: None,
             missing: None,
-            is_accepted_by_maelstrom: false,
+            acceptance: None,
             is_whole: false,
             is_of_convergence: false,
             source: Source(Location::caller()),
@@ -203,7 +206,9 @@ impl Reason {
     /// Names the thing that is wrong, by a field of its messages and the value there: `.about("id", 14)`.
     ///
     /// The failure of a run then shows the messages with that field and value at any depth, their requests and
-    /// replies, and the turns that handled or sent one. Each further call adds the messages of another thing.
+    /// replies, and the turns that handled or sent one. The field may also hold a list with the value. *Why* omits the
+    /// events of messages about other things, and the failure says so if no message matches. Each further call adds
+    /// the messages of another thing.
     ///
     /// # Panics
     /// If the value has no form in JSON.
@@ -255,7 +260,7 @@ impl Reason {
     /// Adds a last line, which says that Maelstrom would accept this.
     #[must_use]
     pub fn accepted_by_maelstrom(mut self) -> Reason {
-        self.is_accepted_by_maelstrom = true;
+        self.acceptance = Some(MAELSTROM_ACCEPTS);
         self
     }
 

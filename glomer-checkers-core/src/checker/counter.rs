@@ -254,7 +254,14 @@ pub fn counter_at_any_time<Op, Output>(
         return order::with_order(verdict, history, &reads, what);
     };
     if (min..=max).contains(&sum) {
-        let reason = between_sums(history, &adds, read);
+        let mut reason = between_sums(history, &adds, read);
+        if history.is_foreign()
+            && wrong
+                .iter()
+                .all(|(_, sum, min, max)| (min..=max).contains(&sum))
+        {
+            reason = reason.accepted_by_maelstrom();
+        }
         return verdict.because(reason.and_others(wrong.len() - 1, "read"));
     }
     let who = history.node_phrase(read.process);
@@ -281,7 +288,27 @@ pub fn counter_at_any_time<Op, Output>(
             [],
         )
     };
+    let acknowledged = adds
+        .iter()
+        .filter(|add| add.required.is_some_and(|end| end < read.end));
+    let acknowledged = acknowledged.map(|add| (add.start.index, add.delta));
+    let fits = |delta: i128| (*min..=*max).contains(&(sum + delta));
+    let reason = with_lost_addition(reason, acknowledged, fits);
     verdict.because(reason.and_others(wrong.len() - 1, "read"))
+}
+
+/// Names the addition whose loss explains a read, if only one fits. Each addition has the index of its start, and its amount.
+fn with_lost_addition(
+    reason: Reason,
+    additions: impl Iterator<Item = (usize, i128)>,
+    fits: impl Fn(i128) -> bool,
+) -> Reason {
+    let fitting: Vec<(usize, i128)> = additions.filter(|(_, delta)| fits(*delta)).collect();
+    let [(index, delta)] = fitting[..] else {
+        return reason;
+    };
+    let text = format!("If one addition was lost, it is that of {delta} (operation {index}).");
+    reason.because(text, [index])
 }
 
 /// Adds the check of reads that may lag behind to a verdict. Each must return the sum of some additions
@@ -536,7 +563,15 @@ fn why<Op, Output>(
         );
         return Some(reason.because(text, [index]));
     }
-    Some(reason)
+    // In a run, a node that lacks one addition usually lacks several, and its messages tell more.
+    if !history.is_foreign() {
+        return Some(reason);
+    }
+    let additions = added
+        .iter()
+        .map(|(addition, delta)| (addition.invoked.index, *delta));
+    let fits = |delta: i128| contains(acceptable, read + delta);
+    Some(with_lost_addition(reason, additions, fits))
 }
 
 /// Returns the addition of this size, if the loss or the double count of no other additions gives the same difference.

@@ -2,6 +2,7 @@
 
 use super::add_or_read::AddOrRead;
 use super::nil_reads::with_nil_warning;
+use super::question::ask;
 use crate::checker::{self, CounterOp};
 use crate::edn::Edn;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
@@ -28,6 +29,12 @@ fn check(history: &TypedHistory<AddOrRead, Edn>) -> Verdict {
         .any(|operation| operation.op == AddOrRead::Read && operation.output().is_some());
     if has_final_reads || !reads {
         let verdict = checker::counter(history, |operation| what(operation).ok()?);
+        if verdict.validity() == Validity::False
+            && history.is_foreign()
+            && let Some(question) = early_final_read(history)
+        {
+            return ask(&question);
+        }
         let any_read = |operation: &_| self::what(history, operation, false).ok()?;
         let verdict = checker::counter::with_lagging_reads(verdict, history, any_read);
         if verdict.validity() == Validity::True && adds_nothing(history) {
@@ -37,6 +44,22 @@ fn check(history: &TypedHistory<AddOrRead, Edn>) -> Verdict {
         return verdict;
     }
     checker::counter_at_any_time(history, |operation| what(operation).ok()?)
+}
+
+/// Describes a read that is marked as final, although it began before the end of an acknowledged addition.
+fn early_final_read(history: &TypedHistory<AddOrRead, Edn>) -> Option<String> {
+    let succeeded = || {
+        history
+            .iter()
+            .filter(|operation| operation.output().is_some())
+    };
+    let read = succeeded().find(|read| read.op == AddOrRead::Read && read.is_final)?;
+    let addition = succeeded().find(|add| add.op != AddOrRead::Read && !add.precedes(read))?;
+    Some(format!(
+        "a final read (operation {}) began before an addition (operation {}) had ended. Mark only \
+         the reads after all additions as final",
+        read.invoked.index, addition.invoked.index
+    ))
 }
 
 /// Returns whether the history has no addition, or only additions of 0 apart from those that failed.

@@ -11,7 +11,7 @@ pub struct Expected {
     /// serializability, which for registers is linearizability. A `queue` must keep its order only if the
     /// models include `linearizable`.
     pub consistency_models: Vec<ConsistencyModel>,
-    /// The checker for banks. Default: the total of most reads, and no negative balances.
+    /// The checker for banks. Default: the total of the first read, and no negative balances.
     pub bank: Bank,
     /// The value of each register at the start. Default: null.
     pub initial_value: Edn,

@@ -1,7 +1,7 @@
 //! Reads the values `[key value]` of `jepsen.independent`.
 
 use crate::edn::Edn;
-use crate::history::{History, KEY, Op, OpType};
+use crate::history::{Excerpt, History, KEY, Op, OpType};
 
 fn pair(op: &Op) -> Option<(&Edn, &Edn)> {
     match &op.value {
@@ -30,10 +30,33 @@ fn shows_key(start: &Op) -> bool {
 }
 
 /// Returns whether the value of each operation has a key.
-pub(super) fn has_pairs(history: &History) -> bool {
+pub fn has_pairs(history: &History) -> bool {
     let has_pair = |op: &Op| pair(op).is_some() && op.key().is_none();
     let starts = || history.client_ops().filter(|op| op.kind == OpType::Invoke);
     starts().all(has_pair) && starts().any(shows_key)
+}
+
+/// Describes the first operation that succeeded with another key than that of its request.
+pub(super) fn other_key(history: &History) -> Option<String> {
+    // A result without its key may also have two elements.
+    let mut results = history.client_ops().filter(|op| op.kind == OpType::Ok);
+    let has_pairs = has_pairs(history) && results.all(|end| pair(end).is_some());
+    history.pairs().into_iter().find_map(|(start, end)| {
+        let end = end.filter(|end| end.kind == OpType::Ok)?;
+        let (asked, returned) = if has_pairs {
+            (pair(start)?.0, pair(end)?.0)
+        } else {
+            (start.key()?, end.key()?)
+        };
+        (asked != returned && !asked.is_nil() && !returned.is_nil()).then(|| {
+            format!(
+                "operation {} began with key {}, and ended with key {}. Log the same key in both entries",
+                start.index,
+                Excerpt(asked),
+                Excerpt(returned)
+            )
+        })
+    })
 }
 
 /// Returns the operations of clients with their keys beside their values, if the values have keys.

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use rustc_hash::FxHashMap;
 
+use super::question::{QUESTION, ask};
 use crate::edn::Edn;
 use crate::history::{History, Op, OpType};
 use crate::verdict::internal::VerdictExt;
@@ -50,6 +51,12 @@ pub(super) fn each_key(history: &History, check: &dyn Fn(&History) -> Verdict) -
     });
     let mut verdicts: Vec<(&Edn, Verdict)> = verdicts.collect();
     let validity = merge_validity(verdicts.iter().map(|(_, verdict)| verdict.validity()));
+    let mut questions = verdicts.iter();
+    if validity == Validity::Unknown
+        && let Some(question) = questions.find_map(|(_, verdict)| verdict.get(QUESTION)?.name())
+    {
+        return ask(question);
+    }
     let results = verdicts
         .iter()
         .map(|(key, verdict)| ((*key).clone(), verdict.to_edn(history)));

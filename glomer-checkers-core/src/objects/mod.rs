@@ -34,7 +34,8 @@ mod keyed;
 pub(crate) mod locks;
 pub(crate) mod logs;
 mod multi_register;
-pub(crate) mod nil_reads;
+mod nil_reads;
+pub(crate) mod question;
 pub(crate) mod queues;
 pub(crate) mod registers;
 pub(crate) mod sets;
@@ -50,7 +51,7 @@ use crate::edn::Edn;
 use crate::history::History;
 use crate::history::notation::{NotedOp, NotedOutput};
 use crate::history::typed::TypedHistory;
-use crate::verdict::Verdict;
+use crate::verdict::{Validity, Verdict};
 
 pub use add_or_read::AddOrRead;
 pub(crate) use bank::transfers;
@@ -378,12 +379,22 @@ impl Object {
         if history.client_ops().next().is_none() {
             return nothing();
         }
+        if let Some(question) = independent::other_key(history) {
+            return question::ask(&question);
+        }
         let check = |history: &History| (self.check)(history, expected);
         let split = (self.keys != Keys::OfRegisters).then(|| independent::split(history));
         let verdict = match split.flatten() {
             Some(split) => each_key(&split, &check),
             None => check(history),
         };
+        if expected.nil_reads == Some(NilRead::Unknown)
+            && verdict.validity() == Validity::True
+            && self.has_nil_reads()
+            && !nil_reads::has_other_reads(history)
+        {
+            return Verdict::inconclusive("no read has a result, so the history is inconclusive");
+        }
         advice(self.name, history, verdict)
     }
 

@@ -1,12 +1,12 @@
 //! Reads of null. Go sends null for an empty list, so null is a result, although it looks like none.
 
 use super::NilRead;
+use super::inconclusive::has_reads;
+use super::question::ask;
 use crate::edn::Edn;
 use crate::history::typed::TypedHistory;
-use crate::verdict::{Reason, Validity, Verdict};
-
-/// The figure with the question that an unknown verdict depends on.
-pub const QUESTION: &str = "question";
+use crate::history::{History, step};
+use crate::verdict::{Validity, Verdict};
 
 const WHICH_MEANING: &str = "the history is valid only if a read of nil has an unknown result. Add \
     `--nil-reads unknown` if so, as in Knossos, or `--nil-reads empty` if the register had no value";
@@ -24,12 +24,20 @@ pub(super) fn with_meaning(
     }
     let lenient = check(NilRead::Unknown);
     match (lenient.validity(), verdict.validity()) {
-        (Validity::True, Validity::False) => Verdict::new(Validity::Unknown)
-            .figure(QUESTION, WHICH_MEANING)
-            .because(Reason::new(WHICH_MEANING)),
+        (Validity::True, Validity::False) => ask(WHICH_MEANING),
         (Validity::True, _) => verdict,
         _ => lenient,
     }
+}
+
+/// Returns whether any operation revealed the state of a register, apart from reads of null.
+pub(super) fn has_other_reads(history: &History) -> bool {
+    let has_value = |mop: &Edn| matches!(step(mop), Some(("r", _, value)) if !value.is_nil());
+    has_reads(history, |end| match end.f.as_str() {
+        "read" | "get" => !end.value.is_nil(),
+        "txn" => end.value.as_seq().unwrap_or_default().iter().any(has_value),
+        _ => true,
+    })
 }
 
 /// Says what null was taken for, if an invalid history of another tool ends with such a read.

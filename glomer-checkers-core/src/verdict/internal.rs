@@ -5,7 +5,7 @@ use std::panic::Location;
 use serde::{Deserialize, Serialize};
 
 use super::phrase::{Phrase, phrase};
-use super::{Carried, ERROR, Lack, Line, MAELSTROM_ACCEPTS, Reason, Validity, Verdict};
+use super::{Carried, ERROR, JEPSEN_ACCEPTS, Lack, Line, Reason, Validity, Verdict};
 use crate::edn::Edn;
 
 /// Something in a run that a line of a [`Reason`] is about.
@@ -106,6 +106,9 @@ pub trait ReasonExt {
 
     /// Removes that line.
     fn forget_maelstrom(&mut self);
+
+    /// Lets that line name Jepsen instead.
+    fn compare_with_jepsen(&mut self);
 
     /// Marks the lines as one argument, which a terminal must show to its end.
     #[must_use]
@@ -222,8 +225,8 @@ impl ReasonExt for Reason {
                 None => lines.push((others.clone().into(), &[])),
             }
         }
-        if self.is_accepted_by_maelstrom {
-            lines.push((MAELSTROM_ACCEPTS.into(), &[]));
+        if let Some(line) = self.acceptance {
+            lines.push((line.into(), &[]));
         }
         lines
     }
@@ -247,11 +250,15 @@ impl ReasonExt for Reason {
     }
 
     fn is_accepted_by_maelstrom(&self) -> bool {
-        self.is_accepted_by_maelstrom
+        self.acceptance.is_some()
     }
 
     fn forget_maelstrom(&mut self) {
-        self.is_accepted_by_maelstrom = false;
+        self.acceptance = None;
+    }
+
+    fn compare_with_jepsen(&mut self) {
+        self.acceptance = self.acceptance.and(Some(JEPSEN_ACCEPTS));
     }
 
     fn whole(mut self) -> Reason {

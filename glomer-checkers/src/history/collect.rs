@@ -7,6 +7,7 @@ use glomer_checkers_core::objects::is_known_function;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::clock::{Clock, time_text};
+use super::custom::{Named, jepsen};
 use super::entry::{self, Op, OpType, Process, is_transaction};
 use super::missing_results;
 use super::order::{CLIENT, end_timeouts, hidden_order, in_order, ties};
@@ -18,6 +19,7 @@ use super::pairing::{are_finished_transactions, ids_fit, ordered_by_time, paired
 pub(super) struct Collector<'a> {
     /// The file, whose lines errors quote.
     text: &'a str,
+    named: Named,
     ops: Vec<Op>,
     origins: Origins,
     clock: Clock,
@@ -56,9 +58,10 @@ impl Collected {
 }
 
 impl<'a> Collector<'a> {
-    pub(super) fn new(text: &'a str) -> Self {
+    pub(super) fn new(text: &'a str, named: Named) -> Self {
         Collector {
             text,
+            named,
             last_index: 0,
             ops: Vec::new(),
             origins: Origins::default(),
@@ -105,6 +108,7 @@ impl<'a> Collector<'a> {
                 op.time = op.time.saturating_mul(factor);
             }
         }
+        jepsen::rename(&mut op, &self.named);
         if !found.value {
             missing_results::mark(&mut op);
         }

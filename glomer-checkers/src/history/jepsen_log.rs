@@ -4,6 +4,7 @@ use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::HistoryError;
 
 use super::collect::{Collected, Collector};
+use super::custom::Named;
 use super::entry::OpType;
 use super::origins::Location;
 use crate::input;
@@ -17,8 +18,8 @@ pub(super) fn is_operation(line: &str) -> bool {
 }
 
 /// Reads the operations in a log.
-pub(super) fn read(text: &str) -> Result<Collected, HistoryError> {
-    let mut entries = Collector::new(text);
+pub(super) fn read(text: &str, named: &Named) -> Result<Collected, HistoryError> {
+    let mut entries = Collector::new(text, named.clone());
     for (line, number) in input::lines(text).zip(1..) {
         if let Some(op) = operation(line) {
             entries.push(Location::Line(number), op)?;

@@ -7,6 +7,7 @@ use glomer_checkers_core::history::{History, Op};
 use glomer_checkers_core::internal::LineLimit;
 
 use super::collect::Collector;
+use super::custom::Named;
 use super::origins::Location;
 
 /// Reads a history with one entry of EDN in each line. `each` sees each entry at once, and may shorten it.
@@ -15,7 +16,7 @@ use super::origins::Location;
 /// As [`History::from_edn`], and if the input cannot be read or has a line of more than 256 MiB.
 pub fn read_lines(input: impl BufRead, mut each: impl FnMut(&mut Op)) -> io::Result<History> {
     // The lines are not kept, so errors cannot quote them.
-    let mut entries = Collector::new("");
+    let mut entries = Collector::new("", Named::default());
     for (line, number) in BufReader::new(LineLimit::new(input)).lines().zip(1..) {
         let line = line?;
         if line.trim().is_empty() {

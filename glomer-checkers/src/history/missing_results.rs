@@ -11,16 +11,16 @@ use glomer_checkers_core::internal::entries::step;
 use rustc_hash::FxHashMap;
 
 use super::collect::Collected;
+use super::custom::Named;
 use super::entry::{NO_RESULT, Op, OpType, Process, lacks_result};
 use super::jepsen_log;
 use crate::input;
 
 const TEXT_HISTORY: &str = "history.txt";
 
-/// A `dequeue` needs no result: without one, it found the queue empty.
 fn needs_result(op: &Op) -> bool {
     let functions = [
-        "read", "get", "txn", "send", "poll", "drain", "generate", "echo",
+        "read", "get", "txn", "send", "poll", "dequeue", "drain", "generate", "echo",
     ];
     op.kind == OpType::Ok && op.process != Process::Nemesis && functions.contains(&op.f.as_str())
 }
@@ -34,7 +34,11 @@ pub(super) fn mark(op: &mut Op) {
 
 /// Takes missing results from the `history.txt` beside `file`. Marked entries that still lack theirs get
 /// an unknown outcome. Returns the question about these, if there are any.
-pub(super) fn resolve(collected: &mut Collected, file: Option<&Path>) -> Option<String> {
+pub(super) fn resolve(
+    collected: &mut Collected,
+    file: Option<&Path>,
+    named: &Named,
+) -> Option<String> {
     let ops = &mut collected.ops;
     let text_history = file.and_then(text_history_beside);
     if text_history.is_none() && !ops.iter().any(lacks_result) {
@@ -45,7 +49,7 @@ pub(super) fn resolve(collected: &mut Collected, file: Option<&Path>) -> Option<
     if let Some(path) = text_history
         && !bare.is_empty()
     {
-        collected.warnings.extend(match take_results(ops, &bare, &path) {
+        collected.warnings.extend(match take_results(ops, &bare, &path, named) {
             Ok(0) => None,
             Ok(count) => Some(format!(
                 "the history lacks the results of {count} of its operations, so they were taken from {TEXT_HISTORY}"
@@ -110,8 +114,13 @@ fn bare_completions(ops: &[Op]) -> FxHashMap<usize, usize> {
 }
 
 /// Returns the number of results that only the file at `path` has. Takes none from the file of another run.
-fn take_results(ops: &mut [Op], bare: &FxHashMap<usize, usize>, path: &Path) -> io::Result<usize> {
-    let others = jepsen_log::read(&input::read(path)?).map_err(io::Error::other)?;
+fn take_results(
+    ops: &mut [Op],
+    bare: &FxHashMap<usize, usize>,
+    path: &Path,
+    named: &Named,
+) -> io::Result<usize> {
+    let others = jepsen_log::read(&input::read(path)?, named).map_err(io::Error::other)?;
     let mut others = others
         .ops
         .into_iter()

@@ -3,6 +3,7 @@
 use glomer_checkers_core::edn::Edn;
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use super::custom::is_blank;
 use super::entry::{KEY, Op, OpType, Process, is_transaction};
 use super::order::Whole;
 
@@ -112,7 +113,11 @@ pub(super) fn paired(entries: Vec<(Op, Edn)>, by_time: bool) -> Result<Paired, (
             start.extra.push((KEY.to_owned(), key.clone()));
         }
         op.process = start.process;
-        op.extra.clone_from(&start.extra);
+        // The check refuses an end with another key. Go writes an empty key into each end.
+        let is_other = |key: &Edn| key.as_seq().is_none() && !is_blank(key);
+        if !(op.key()).is_some_and(|key| is_other(key) && start.key() != Some(key)) {
+            op.extra.clone_from(&start.extra);
+        }
         operation.end = at;
         operation.completion = Some(op);
     }

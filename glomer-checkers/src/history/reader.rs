@@ -8,7 +8,7 @@ use glomer_checkers_core::history::{History, HistoryError};
 use glomer_checkers_core::internal::entries::Parsers;
 
 use super::collect::{Collected, Collector};
-use super::custom::{self, Named, Survey};
+use super::custom::{self, Named, Survey, jepsen};
 use super::entry::{OpType, is_transaction, plain_name};
 use super::recording::Recording;
 use super::source::Source;
@@ -120,13 +120,16 @@ const LOG_HEAD: usize = 10_000;
 /// | the invocations of transactions, as in the README of Elle | Models with real time, such as `strict-serializable`, are unknown at best. |
 /// | the invocation of an `:info` entry, if no workload has its `:f` and no client invokes it | The entry is left out, with a warning. |
 /// | the last element of `[:r key nil]` | None, as in Elle. |
-/// | the `:value` of an `:ok` `read`, `get`, `txn`, `send`, `poll`, `drain`, `generate` or `echo` | The operation is checked like a timeout, and a valid history gets no verdict. A `txn` that only writes has taken effect. |
-/// | the `:value` of an `:ok` `dequeue` | It found the queue empty. If its result is unknown, log the outcome `:info`. |
+/// | the `:value` of an `:ok` `read`, `get`, `txn`, `send`, `poll`, `dequeue`, `drain`, `generate` or `echo` | The operation is checked like a timeout, and a valid history gets no verdict. A `txn` that only writes has taken effect. |
 /// | the messages of an `:ok` `poll`, as in `[[:poll]]` | It may have returned any message sent so far. If no other poll returned such a message, the verdict is unknown at best. |
 /// | the reply of an `:ok` `echo`, whose value is `nil` or only its request | The verdict is unknown at best. |
 ///
 /// With the `[key value]` pairs of `jepsen.independent`, the invocations must have the keys, too, as in a read of `[key nil]`.
 /// Alternatively, `:key` names the register, set, counter, queue or lock of an entry.
+///
+/// The reader makes two guesses in this notation, too: that an error beside `:fail` is no timeout, and that a further key of
+/// the invocations, such as `:table`, does not name their object. `:node` is the server, and an `:id` that never repeats is
+/// that of a request. The file keeps its notation if the options only answer these guesses, or rename operations.
 #[derive(Clone, Debug, Default)]
 pub struct Reader {
     named: Named,
@@ -224,10 +227,18 @@ impl Reader {
             (false, _) => {}
         }
         let source = Source::new(text);
-        if self.named.is_empty() && is_jepsens_log(&source, text) {
-            return jepsen_log(text);
+        let named = &self.named;
+        let may_be_jepsens = jepsen::takes(named);
+        if may_be_jepsens && is_jepsens_log(&source, text) {
+            return jepsen_log(text, named);
         }
-        read_entries(&source, &self.named, file)
+        match read_entries(&source, named, file, may_be_jepsens) {
+            // The words may explain what Jepsen's notation does not allow, such as the type `timeout`.
+            Err(_) if may_be_jepsens && !named.is_empty() => {
+                read_entries(&source, named, file, false)
+            }
+            read => read,
+        }
     }
 }
 
@@ -237,7 +248,7 @@ inventory::submit! {
         text: |text| parse(text, None),
         edn: |text| history_of(&Source::edn(text), None),
         jsonl: |text| history_of(&Source::json(text), None),
-        log: |text| Ok(jepsen_log(text)?.history),
+        log: |text| Ok(jepsen_log(text, &Named::default())?.history),
     }
 }
 
@@ -245,7 +256,7 @@ inventory::submit! {
 fn parse(text: &str, file: Option<&Path>) -> Result<History, HistoryError> {
     let source = Source::new(text).whole();
     if is_jepsens_log(&source, text) {
-        Ok(jepsen_log(text)?.history)
+        Ok(jepsen_log(text, &Named::default())?.history)
     } else {
         history_of(&source, file)
     }
@@ -265,7 +276,7 @@ fn read_file<T>(
 
 /// Reads a history for a caller that gets no warnings.
 fn history_of(source: &Source<'_>, file: Option<&Path>) -> Result<History, HistoryError> {
-    Ok(read_entries(source, &Named::default(), file)?.history)
+    Ok(read_entries(source, &Named::default(), file, true)?.history)
 }
 
 fn is_jepsens_log(source: &Source<'_>, text: &str) -> bool {
@@ -276,8 +287,12 @@ fn is_jepsens_log(source: &Source<'_>, text: &str) -> bool {
 }
 
 /// Reads the operations in a log of Jepsen.
-fn jepsen_log(text: &str) -> Result<Recording, HistoryError> {
-    Ok(Recording::from_jepsen(jepsen_log::read(text)?, None))
+fn jepsen_log(text: &str, named: &Named) -> Result<Recording, HistoryError> {
+    Ok(Recording::from_jepsen(
+        jepsen_log::read(text, named)?,
+        None,
+        named,
+    ))
 }
 
 /// The entries of a file so far, in the notation that the first one has.
@@ -291,6 +306,7 @@ fn read_entries(
     source: &Source<'_>,
     named: &Named,
     file: Option<&Path>,
+    may_be_jepsens: bool,
 ) -> Result<Recording, HistoryError> {
     if named.is_empty()
         && source.is_json()
@@ -307,10 +323,14 @@ fn read_entries(
                     .to_owned(),
             ));
         }
-        let entries = entries.get_or_insert_with(|| match named.is_empty() {
-            true if etcd::is_operation(&entry) => Entries::Etcd(Vec::new()),
-            true if is_jepsens(&entry) => Entries::Jepsen(Collector::new(source.original())),
-            _ => Entries::Custom(Survey::default()),
+        let entries = entries.get_or_insert_with(|| {
+            if named.is_empty() && etcd::is_operation(&entry) {
+                Entries::Etcd(Vec::new())
+            } else if may_be_jepsens && is_jepsens(&entry) {
+                Entries::Jepsen(Collector::new(source.original(), named.clone()))
+            } else {
+                Entries::Custom(Survey::default())
+            }
         });
         match entries {
             Entries::Jepsen(entries) => entries.push(location, entry)?,
@@ -329,11 +349,13 @@ fn read_entries(
         }
         Some(Entries::Jepsen(entries)) => {
             let collected = entries.finish()?;
-            if custom::only_resembles_jepsens(&collected.ops, source.is_edn()) {
+            if custom::only_resembles_jepsens(&collected.ops, source.is_edn(), named)
+                || !jepsen::has_named_keys(&collected.ops, named)
+            {
                 drop(collected);
                 Recording::from_custom_log(source, &Survey::new(source)?, named)?
             } else {
-                Recording::from_jepsen(collected, file)
+                Recording::from_jepsen(collected, file, named)
             }
         }
     };

@@ -18,7 +18,7 @@ use glomer_checkers_core::verdict::{Reason, Validity};
 use rustc_hash::FxHashSet;
 
 use super::collect::Collected;
-use super::custom::{self, Log, Named, Strict, Survey};
+use super::custom::{self, Guess, Log, Named, Strict, Survey, jepsen};
 use super::entry::{KEY, LITERAL, OpType, Process};
 use super::missing_results;
 use super::order::CLIENT;
@@ -34,7 +34,7 @@ pub struct Recording {
     /// What the reader assumed, in sentences.
     pub warnings: Vec<String>,
     caveat: Option<String>,
-    /// The warning about missing results, which must be settled before the history counts as valid.
+    /// The warning about missing results, which must be settled unless the history is invalid anyway.
     question: Option<String>,
     format: Format,
     /// Each entry's location and timestamp in the file.
@@ -47,8 +47,8 @@ enum Format {
     /// The file has no entries.
     #[default]
     Empty,
-    /// The native format of the named tool: Jepsen or etcd.
-    Tool(&'static str),
+    /// The native format of the named tool, Jepsen or etcd, with the guesses about it.
+    Tool(&'static str, Vec<Guess>),
     /// A custom log in the strict form, which needs no guesses.
     Strict(Log),
     /// Any other custom log. The reader inferred what its keys and words mean.
@@ -75,17 +75,27 @@ impl Recording {
         }
     }
 
-    pub(super) fn from_jepsen(mut collected: Collected, file: Option<&Path>) -> Recording {
-        let question = missing_results::resolve(&mut collected, file);
+    pub(super) fn from_jepsen(
+        mut collected: Collected,
+        file: Option<&Path>,
+        named: &Named,
+    ) -> Recording {
+        let question = missing_results::resolve(&mut collected, file, named);
         collected.warnings.extend(question.clone());
+        let mut history = History(collected.ops);
+        collected
+            .warnings
+            .extend(jepsen::apply(&mut history, named));
+        collected.ops = history.0;
+        let format = Format::Tool("Jepsen", jepsen::guesses(&collected, named));
         Recording {
             question,
-            ..Recording::from_tool("Jepsen", collected)
+            ..Recording::new(format, collected)
         }
     }
 
     pub(super) fn from_tool(tool: &'static str, collected: Collected) -> Recording {
-        Recording::new(Format::Tool(tool), collected)
+        Recording::new(Format::Tool(tool, Vec::new()), collected)
     }
 
     pub(super) fn from_strict(text: &str) -> Result<Recording, HistoryError> {
@@ -112,6 +122,14 @@ impl Recording {
         Ok(Recording::new(format, collected))
     }
 
+    /// Drops the guesses about a history that a run recorded, whose errors and keys mean what they say.
+    #[doc(hidden)]
+    pub fn trust(&mut self) {
+        if let Format::Tool(_, guesses) = &mut self.format {
+            guesses.clear();
+        }
+    }
+
     /// Adds warnings about the lines without an entry.
     pub(super) fn warn_about_skipped(&mut self, lines: &LeftOut) {
         if let Some(first) = lines.non_json.first() {
@@ -133,7 +151,7 @@ impl Recording {
     fn custom_log(&self) -> Option<&Log> {
         match &self.format {
             Format::Strict(log) | Format::Guessed { log, .. } => Some(log),
-            Format::Empty | Format::Tool(_) => None,
+            Format::Empty | Format::Tool(..) => None,
         }
     }
 
@@ -160,7 +178,7 @@ impl Recording {
             Format::Empty => return Vec::new(),
             Format::Strict(_) => "the strict form",
             Format::Guessed { log, .. } => return log.mapping.clone(),
-            Format::Tool(tool) => tool,
+            Format::Tool(tool, _) => tool,
         };
         let count = |kind| {
             self.history
@@ -206,7 +224,7 @@ impl Recording {
     fn rewrite_reason(&self, reason: &Reason, keeps_numbers: bool) -> Reason {
         let terms = self.terms(keeps_numbers);
         let mut reason = (reason.clone()).rewritten(|phrase| terms.rewrite(phrase));
-        reason.forget_maelstrom();
+        reason.compare_with_jepsen();
         reason
     }
 
@@ -316,16 +334,25 @@ impl Recording {
         validity: Validity,
         check: impl Fn(&History) -> Validity,
     ) -> Result<(), String> {
-        if let (Some(question), Validity::True) = (&self.question, validity) {
+        if let Some(question) = &self.question
+            && validity != Validity::False
+        {
             return Err(format!("no verdict, because {question}."));
+        }
+        if validity == Validity::Unknown {
+            return Ok(());
+        }
+        let is_invalid = validity == Validity::False;
+        if let Format::Tool(_, guesses) = &self.format {
+            return custom::overturned(guesses, &Named::default(), is_invalid, |answers| {
+                let mut other = self.history.clone();
+                jepsen::apply(&mut other, answers);
+                Some(check(&other))
+            });
         }
         let Format::Guessed { log, named, text } = &self.format else {
             return Ok(());
         };
-        if log.guesses.is_empty() || validity == Validity::Unknown {
-            return Ok(());
-        }
-        let is_invalid = validity == Validity::False;
         let source = Source::new(text);
         let survey = OnceCell::new();
         custom::overturned(&log.guesses, named, is_invalid, |named| {

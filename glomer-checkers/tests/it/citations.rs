@@ -71,6 +71,7 @@ fn transactions_that_read_each_others_writes_are_explained() {
     let reason = why("txn-rw-register", "read-uncommitted", crossed);
     assert!(reason.kind().starts_with("G0: "), "{reason}");
     let end = "T1 came before T2: T1 wrote 5 to key 1, and then read 6, which T2 wrote.
-  But T2 came before T1: T2 wrote 7 to key 2, and then read 8, which T1 wrote.";
+  But T2 came before T1: T2 wrote 7 to key 2, and then read 8, which T1 wrote.
+  Glomer is stricter than Jepsen here.";
     assert!(reason.to_string().ends_with(end), "{reason}");
 }

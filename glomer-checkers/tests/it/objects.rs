@@ -285,8 +285,9 @@ const TRANSFERS: &str = "
 
 #[test]
 fn transfers_keep_the_total_of_a_bank() {
-    let why = "a read has a total of 80 instead of 100.
-  The store returned it at 0.004 s (operation 3).
+    let why = "the total changed from 100 to 80.
+  The store returned a total of 100 at 0.001 s (operation 0).
+  The store returned a total of 80 at 0.004 s (operation 3).
   The missing 20 is the amount of the transfer from 1 to 2 (operation 2), which was in flight: the \
                read has one side of it.";
     assert_wrong("bank", TRANSFERS, why);

@@ -7,6 +7,7 @@ use crate::history::typed::{Operation, TypedHistory};
 use crate::verdict::{Reason, Validity, Verdict};
 
 const ADVICE: &str = "No single read is known to be impossible. Use fewer clients or timeouts, or add only 1. If the counter may lag, mark its last reads with `:final? true`.";
+const STRICTER: &str = "Glomer is stricter than Jepsen here: each read is within its bounds, but the counter is not linearizable. If it may lag, mark its last reads with `:final? true`.";
 
 /// Adds the check of the order to the valid verdict on the single reads.
 pub(super) fn with_order<Op, Output>(
@@ -27,13 +28,18 @@ pub(super) fn with_order<Op, Output>(
     let Some(reason) = ordered.reasons().first().cloned() else {
         return verdict;
     };
-    if ordered.validity() == Validity::False {
-        return verdict.refuted(reason);
-    }
-    match decrease(reads).filter(|_| only_grows) {
-        Some(decrease) => verdict.refuted(decrease),
-        None => verdict.undecided().because(reason.because(ADVICE, [])),
-    }
+    let reason = if ordered.validity() == Validity::False {
+        reason
+    } else if only_grows && let Some(decrease) = decrease(reads) {
+        decrease
+    } else {
+        return verdict.undecided().because(reason.because(ADVICE, []));
+    };
+    verdict.refuted(if history.is_foreign() {
+        reason.because(STRICTER, [])
+    } else {
+        reason
+    })
 }
 
 /// Finds a read that returned less than one before it, which needs no search. The reads are sorted by their ends.

@@ -9,6 +9,7 @@ use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::HistoryError;
 
 use super::guess::option;
+use super::jepsen::is_known_key;
 use super::names::{Field, Named, unit_in, unit_name};
 use super::survey::{Column, Survey};
 use super::times::{TimeRange, any_unit, date_unit, duration_with_unit, needs_real_day};
@@ -305,6 +306,8 @@ impl<'a> Mapping<'a> {
     /// Returns the columns with values that no field reads.
     pub(super) fn unread(&self) -> Vec<&'a Column> {
         let has_transfers = self.has_function("transfer");
+        let has_name = |field: Field| self.all(field).any(|column| column.name == field.name());
+        let is_jepsens = has_name(Field::Type) && has_name(Field::F);
         let is_read = |column: &Column| {
             let within = |(field, outer): &(Field, &Column)| {
                 column.is_within(outer)
@@ -314,6 +317,8 @@ impl<'a> Mapping<'a> {
                         }))
             };
             self.is_used(column)
+                || column.name == "final?"
+                || is_jepsens && is_known_key(&column.name)
                 || self.fields.iter().any(within)
                 || has_transfers && TRANSFER.contains(&column.key())
         };

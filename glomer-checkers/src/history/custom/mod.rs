@@ -2,7 +2,7 @@
 //!
 //! [`Strict`] reads the strict form. For any other log, the guesser takes a [`Survey`] of the whole file,
 //! infers a [`Mapping`] from keys to fields, and applies it to each entry. Each ambiguity is recorded as
-//! a [`Guess`](guess::Guess), with its alternatives.
+//! a [`Guess`], with its alternatives.
 //!
 //! The guesser is frozen: it learns no new words, and refers users to the strict form instead.
 
@@ -11,7 +11,9 @@ mod advice;
 mod arguments;
 mod conditions;
 mod enums;
+mod failures;
 mod guess;
+pub(super) mod jepsen;
 mod keys;
 mod mapping;
 mod names;
@@ -38,12 +40,12 @@ use super::entry::{Op, OpType, Process};
 use super::origins::Location;
 use super::source::Source;
 
-pub(super) use self::guess::overturned;
+pub(super) use self::guess::{Guess, overturned};
 pub(super) use self::names::Named;
 pub(super) use self::operations::Log;
 pub(super) use self::strict::Strict;
 pub(super) use self::survey::Survey;
-pub(super) use self::words::some_of;
+pub(super) use self::words::{is_blank, some_of};
 
 /// Reads the log that a survey describes.
 pub(super) fn read(
@@ -72,7 +74,9 @@ pub(super) fn read(
     let mut operations = Operations::new(&mapping);
     let pushed = each(&mut |location, entry| operations.push(location, entry));
     let read = pushed.and_then(|_| operations.finish());
-    read.map_err(|error| with_advice(&error, &mapping))
+    let (collected, mut log) = read.map_err(|error| with_advice(&error, &mapping))?;
+    log.guesses.extend(failures::guesses(&collected, &named));
+    Ok((collected, log))
 }
 
 /// Returns whether an entry has the end or the duration of a whole operation.
@@ -87,7 +91,7 @@ pub(super) fn has_end(entry: &Edn) -> bool {
 
 /// Returns whether a history has the `type` and `f` of Jepsen, but its values, outcomes or times under
 /// other keys.
-pub(super) fn only_resembles_jepsens(ops: &[Op], is_edn: bool) -> bool {
+pub(super) fn only_resembles_jepsens(ops: &[Op], is_edn: bool, named: &Named) -> bool {
     let ops = || ops.iter().filter(|op| op.process != Process::Nemesis);
     let mut others: Vec<&str> = Vec::new();
     for (key, _) in ops().flat_map(|op| &op.extra) {
@@ -95,7 +99,8 @@ pub(super) fn only_resembles_jepsens(ops: &[Op], is_edn: bool) -> bool {
             others.push(key);
         }
     }
-    others.retain(|key| !words::among(key, "key client id node"));
+    let is_named = |key: &str| named.fields.iter().any(|named| named.key == key);
+    others.retain(|key| !jepsen::is_known_key(key) && *key != "id" && !is_named(key));
     let lacks_values = |is_meant: &dyn Fn(&Op) -> bool| {
         let mut meant = ops().filter(|op| is_meant(op)).peekable();
         meant.peek().is_some() && meant.all(|op| op.value.is_nil())

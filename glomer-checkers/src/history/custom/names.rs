@@ -37,12 +37,10 @@ pub(super) enum Field {
     Result,
     Value,
     Ignore,
-    /// Accepted for older scripts. The order of a log comes from its times or its lines.
-    Index,
 }
 
 /// Each field with its name in `--field`, and its usual names, the preferred first.
-const FIELDS: [(Field, &str, &str); 19] = [
+const FIELDS: [(Field, &str, &str); 18] = [
     (
         Field::Type,
         "type",
@@ -114,7 +112,6 @@ const FIELDS: [(Field, &str, &str); 19] = [
         "value val v arg args argument arguments input params data element txn ops",
     ),
     (Field::Ignore, "ignore", ""),
-    (Field::Index, "index", ""),
 ];
 
 /// The units of times, in nanoseconds, each with its spellings.
@@ -138,8 +135,7 @@ impl Field {
 
     /// Lists the names of all fields.
     fn names() -> String {
-        let names = FIELDS.iter().filter(|(field, ..)| *field != Field::Index);
-        some_of(names.map(|(_, name, _)| name))
+        some_of(FIELDS.map(|(_, name, _)| name))
     }
 
     pub(super) fn is_time(self) -> bool {

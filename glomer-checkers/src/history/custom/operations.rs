@@ -145,7 +145,7 @@ impl<'a> Operations<'a> {
                     index,
                     ..op.clone()
                 };
-                self.outcomes.read(entry, &mut end, location);
+                self.outcomes.read(entry, &mut end);
                 end
             });
             let last = completion.as_ref().unwrap_or(&op).index;
@@ -167,7 +167,7 @@ impl<'a> Operations<'a> {
         self.conditions.watch(mapping, entry, op.index);
         if !is_start {
             op.kind = OpType::Ok;
-            self.outcomes.read(entry, &mut op, location);
+            self.outcomes.read(entry, &mut op);
         }
         self.unread
             .iter_mut()
@@ -221,6 +221,7 @@ impl<'a> Operations<'a> {
         let process = self.process(client);
         let value = self.argument(entry, &f);
         let mut op = Op::new(OpType::Invoke, process, f, value);
+        op.is_final = entry.get("final?") == Some(&Edn::Bool(true));
         let client = client.filter(|client| Edn::from(process) != **client);
         let extra = [(CLIENT, client.cloned()), (KEY, self.mapping.key(entry))];
         op.extra
@@ -407,11 +408,6 @@ impl<'a> Operations<'a> {
                 "left out {count} entries that are not operations of clients; the first is {first}"
             ),
         }));
-        if mapping.has(Field::Index) {
-            warnings.push(
-                "`--field index` has no effect: the times or the lines give the order".to_owned(),
-            );
-        }
         warnings.extend(mapping.unused_words());
         nil_words.extend(self.outcomes.nil_words());
 
@@ -534,7 +530,7 @@ impl<'a> Operations<'a> {
                 .iter()
                 .any(|operation| test(&operation.invocation))
         };
-        let mut idle = vec![Field::Ignore, Field::Index];
+        let mut idle = vec![Field::Ignore];
         if !any(is_conditional) {
             idle.extend([Field::Expected, Field::New]);
         }

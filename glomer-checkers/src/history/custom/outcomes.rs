@@ -1,7 +1,5 @@
 //! Decides the outcome of each operation from the words of its entry, and from its function.
 
-use std::collections::BTreeMap;
-
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::HistoryError;
 use glomer_checkers_core::internal::Excerpt;
@@ -29,8 +27,8 @@ type Sense = (&'static str, &'static str);
 
 const OK: Sense = ("ok", "it means success");
 const NIL: Sense = ("nil", "the key had no value");
-const FAIL: Sense = ("fail", "the operation had no effect");
-const INFO: Sense = ("info", "the outcome is unknown");
+pub(super) const FAIL: Sense = ("fail", "the operation had no effect");
+pub(super) const INFO: Sense = ("info", "the outcome is unknown");
 
 /// A word under a key, and how the operations with it ended.
 #[derive(Clone)]
@@ -102,8 +100,6 @@ pub(super) struct Outcomes<'a> {
     unclear: Vec<Location>,
     /// The ends of each `cas` that counts as done or refused, by its answer.
     answers: FxHashMap<Option<bool>, Vec<Location>>,
-    /// The errors beside the outcome `fail` that may be timeouts, as patterns, each with its first location.
-    errors_of_failures: BTreeMap<String, Location>,
 }
 
 impl<'a> Outcomes<'a> {
@@ -127,7 +123,6 @@ impl<'a> Outcomes<'a> {
             without_end: 0,
             unclear: Vec::new(),
             answers: FxHashMap::default(),
-            errors_of_failures: BTreeMap::new(),
         }
     }
 
@@ -173,7 +168,7 @@ impl<'a> Outcomes<'a> {
     }
 
     /// Reads the words, the error and the result of an entry into its end.
-    pub(super) fn read(&mut self, entry: &Edn, end: &mut Op, location: Location) {
+    pub(super) fn read(&mut self, entry: &Edn, end: &mut Op) {
         let mapping = self.mapping;
         let named = self.mapping.named;
         let mut said = Said::default();
@@ -198,14 +193,23 @@ impl<'a> Outcomes<'a> {
             if let Some(error) = column.value_in(entry).filter(|error| !is_blank(error)) {
                 let word = whole_text(error);
                 let signal = self.signal(column, &word, || named.error(&word));
-                if matches!(
-                    self.meaning(Some(signal)),
-                    Meaning::Info | Meaning::UnclearError
-                ) {
-                    self.doubt_failure(&mut said, word, end, location);
+                let meaning = self.meaning(Some(signal));
+                if matches!(meaning, Meaning::Info | Meaning::UnclearError)
+                    && self.meaning(said.signal) == Meaning::Fail
+                {
+                    // The user's word for the outcome settles it, and leaves no error to ask about.
+                    let outcome = said.signal.map(|signal| &self.signals[signal as usize]);
+                    if outcome.is_some_and(|outcome| named.given_meaning(&outcome.word).is_some()) {
+                        continue;
+                    }
+                    // Otherwise the user's word for the error decides.
+                    if (named.patterned_meaning(&word)).is_some_and(|given| given != Meaning::Fail)
+                    {
+                        said.signal = None;
+                    }
                 }
                 self.hear(&mut said, signal);
-                if self.meaning(Some(signal)) != Meaning::Ok {
+                if meaning != Meaning::Ok {
                     end.error = Some(error.clone());
                 }
             }
@@ -226,33 +230,6 @@ impl<'a> Outcomes<'a> {
         }
         self.said.resize(end.index + 1, Said::default());
         self.said[end.index] = said;
-    }
-
-    /// Handles an error that may be a timeout, if it stands beside `fail`. The user's word for the error decides.
-    fn doubt_failure(&mut self, said: &mut Said, error: String, end: &Op, location: Location) {
-        let named = self.mapping.named;
-        let Some(outcome) = said.signal.map(|signal| &self.signals[signal as usize]) else {
-            return;
-        };
-        if outcome.meaning != Meaning::Fail || named.given_meaning(&outcome.word).is_some() {
-            return;
-        }
-        match named
-            .given_meaning(&error)
-            .or(named.patterned_meaning(&error))
-        {
-            Some(Meaning::Fail) => {}
-            Some(_) => said.signal = None,
-            None => {
-                let pattern = pattern(&error, end.key());
-                let word = if pattern.contains(char::is_alphabetic) {
-                    pattern
-                } else {
-                    error
-                };
-                self.errors_of_failures.entry(word).or_insert(location);
-            }
-        }
     }
 
     /// Returns the signal of a result such as `"OK"` or `false`, unless clients write such values.
@@ -582,16 +559,7 @@ impl<'a> Outcomes<'a> {
             }),
             _ => None,
         });
-        let failures = self.errors_of_failures.iter().map(|(error, first)| {
-            let readings = [(Effect::None, FAIL), (Effect::Relaxes, INFO)]
-                .map(|(effect, (name, case))| Reading::new(effect, case).word(name, error));
-            let error = Excerpt(&error.as_str().into());
-            let description =
-                format!("`fail` with the error {error} (first in {first}) counts as no effect");
-            Guess::new(description, readings.into())
-        });
         guesses
-            .chain(failures)
             .chain(self.guesses_about_refusals())
             .chain(self.guess_about_deletions())
             .collect()
@@ -720,12 +688,12 @@ impl Signal<'_> {
 }
 
 /// Returns the text of any value, also of an error that is a map.
-fn whole_text(value: &Edn) -> String {
+pub(super) fn whole_text(value: &Edn) -> String {
     text(value).map_or_else(|| value.to_string(), |word| words::tidy(&word))
 }
 
 /// Returns a word with `*` for each part that has a digit, and for the key of its operation.
-fn pattern(word: &str, key: Option<&Edn>) -> String {
+pub(super) fn pattern(word: &str, key: Option<&Edn>) -> String {
     let key = key.and_then(text).filter(|key| !key.is_empty());
     let parts = word.split(' ').map(|part| {
         let is_key = key.as_deref() == Some(part.trim_matches(|c| "\"'`:,.()".contains(c)));

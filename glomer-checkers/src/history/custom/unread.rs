@@ -19,6 +19,10 @@ use crate::history::entry::{Op, OpType};
 use crate::history::order::Whole;
 use crate::history::origins::Origins;
 
+/// The cases in which `--field key` and `--field ignore` are right.
+pub(super) const IS_OBJECT: &str = "it names the object of an operation";
+pub(super) const IS_IGNORED: &str = "it does not matter";
+
 /// A key that no field reads.
 pub(super) struct Unread<'a> {
     pub(super) column: &'a Column,
@@ -120,7 +124,7 @@ impl<'a> Unread<'a> {
             self.differs(operations)
                 .then(|| Reading::new(Effect::Hides, "")),
         );
-        readings.push(Reading::new(Effect::None, "it does not matter").field("ignore", name));
+        readings.push(Reading::new(Effect::None, IS_IGNORED).field("ignore", name));
         let mut guess = Guess::new(format!("the key `{name}` is not read{more}"), readings);
         guess.needs_warning = may_be_outcome;
         Some(guess).filter(Guess::is_open)
@@ -196,7 +200,7 @@ impl<'a> Unread<'a> {
             } else {
                 Effect::Explains
             };
-            offer(Field::Key, effect, "it names the object of an operation");
+            offer(Field::Key, effect, IS_OBJECT);
         }
         let is_token = words(column.key())
             .iter()

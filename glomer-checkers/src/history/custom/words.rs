@@ -69,7 +69,7 @@ pub(super) fn tidy(word: &str) -> String {
 }
 
 /// Returns whether a value is one that programs write for nothing.
-pub(super) fn is_blank(value: &Edn) -> bool {
+pub(in crate::history) fn is_blank(value: &Edn) -> bool {
     matches!(value, Edn::Nil | Edn::Int(0) | Edn::Bool(false))
         || value.name() == Some("")
         || value.as_seq().is_some_and(<[Edn]>::is_empty)

@@ -796,7 +796,7 @@ fn a_bank_may_read_a_vector() {
         ])
     };
     expect(&with("[7, 13]"), "", VALID, "Checking as bank");
-    expect(&with("[7, 10]"), "", INVALID, "a total of 17 instead of 20");
+    expect(&with("[7, 10]"), "", INVALID, "changed from 20 to 17");
 }
 
 #[test]

@@ -7,11 +7,12 @@ use glomer_checkers::history::Recording;
 use glomer_checkers_core::checker::Availability;
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{History, Op};
+use glomer_checkers_core::internal::counted;
 use glomer_checkers_core::internal::objects::{QUESTION, requiring_reads};
 use glomer_checkers_core::objects::{Expected, Object};
 use glomer_checkers_core::verdict::Validity;
 use glomer_engine::internal::{AnyWorkload, Workloads};
-use glomer_engine::workloads::{LinKv, Setting, Workload};
+use glomer_engine::workloads::Setting;
 use glomer_test::internal::checks::verdicts::{Verdicts, check_history, with_verdict};
 use glomer_test::internal::explanation::Explanation;
 
@@ -46,7 +47,6 @@ enum Subject<'a> {
 pub(super) struct Checker<'a> {
     subject: Subject<'a>,
     requirements: Requirements,
-    is_custom_log: bool,
 }
 
 impl<'a> Checker<'a> {
@@ -75,7 +75,6 @@ impl<'a> Checker<'a> {
         let checker = Checker {
             subject,
             requirements,
-            is_custom_log: recording.is_own_log(),
         };
         checker.check_options(name)?;
         Ok(checker)
@@ -243,7 +242,7 @@ impl<'a> Checker<'a> {
 
     /// Confirms that the verdict depends neither on a guess of the reader nor on the assumption that
     /// the store was empty. Returns a hint if the file gives too little reason to doubt that assumption:
-    /// Jepsen's notation implies it, and the odd value of a single key may well be the anomaly.
+    /// the odd value of a single register may well be the anomaly.
     ///
     /// # Errors
     /// If the verdict depends on a guess. The message names the options that settle the guess.
@@ -263,6 +262,7 @@ impl<'a> Checker<'a> {
             return Err(format!("{GUESS}\n  {NULLS}{advice}"));
         }
         if let Some(question) = checked.workload.get(QUESTION).and_then(Edn::name) {
+            let question = recording.cite(question);
             return Err(format!("{GUESS}\n  {question}.{advice}"));
         }
         // Another reading may show more.
@@ -278,36 +278,45 @@ impl<'a> Checker<'a> {
                 self.check(other).workload.validity()
             }
         })?;
-        let object = if validity == Validity::False && !given.is_run {
-            self.object()
-        } else {
-            None
+        let Some(object) = self.object() else {
+            return Ok(None);
         };
-        let keys = object.map_or(0, |object| object.keys_with_unwritten_reads(history));
+        if given.is_run || validity == Validity::Unknown {
+            return Ok(None);
+        }
+        let is_stated =
+            given.expected.unknown_initial_values || given.expected.is_initial_value_given;
+        // The checker of transactions finds initial values by itself, so these may hide garbage.
+        if validity == Validity::True && (is_stated || object.is_register()) {
+            return Ok(None);
+        }
+        let keys = object.keys_with_unwritten_reads(history);
         if keys == 0 {
             return Ok(None);
+        }
+        let question = format!(
+            "{GUESS}\n  reads of {} returned values that no operation wrote to them. Add {NOT_EMPTY} if \
+             the store was not empty at the start, or `--initial-value null` if it was.{advice}",
+            counted(keys, "key")
+        );
+        if validity == Validity::True {
+            return Err(question);
         }
         if recording.is_cut() {
             return Err(TRUNCATED_WRITE.to_owned());
         }
-        // The checker of transactions finds initial values by itself.
-        if given.expected.unknown_initial_values
-            || given.expected.is_initial_value_given
-            || object.is_some_and(|object| object.name() != LinKv::NAME)
-        {
+        if is_stated || !object.is_register() {
             return Ok(None);
         }
+
         let mut other = self.clone();
         other.requirements.expected.unknown_initial_values = true;
         let not_empty = |history: &History| other.check(history).workload.validity();
         match not_empty(history) {
-            Validity::True if !self.is_custom_log || keys == 1 => Ok(Some(format!(
+            Validity::True if keys == 1 => Ok(Some(format!(
                 "{UNWRITTEN}. If the store was not empty at the start, add {NOT_EMPTY}"
             ))),
-            Validity::True => Err(format!(
-                "{GUESS}\n  reads of {keys} keys returned values that no operation wrote to them. Add \
-                 {NOT_EMPTY} if the store was not empty at the start, or `--initial-value null` if it was.{advice}"
-            )),
+            Validity::True => Err(question),
             // Only both guesses together may explain the history.
             Validity::False => recording.confirm(validity, not_empty).map(|()| None),
             Validity::Unknown => Ok(None),

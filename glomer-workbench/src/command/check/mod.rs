@@ -181,6 +181,9 @@ impl<'a> Input<'a> {
             let error = "the history of this run is truncated: copy the whole file";
             return Err(file_error(file, error));
         }
+        if is_run {
+            recording.trust();
+        }
         let lacks_final_phase = stored::lacks_final_phase(file, &recording.history)?;
 
         let named = args.workload.as_deref().or(stored_workload);

@@ -41,7 +41,7 @@ pub struct Args {
     )]
     pub consistency_models: Vec<ConsistencyModel>,
 
-    /// Expected sum of all bank balances. Default: the sum that most reads return
+    /// Expected sum of all bank balances. Default: the sum in the first read
     #[arg(long, value_name = "AMOUNT", allow_negative_numbers = true)]
     pub total_amount: Option<i64>,
 

@@ -173,15 +173,12 @@ fn jepsens_history_of_a_single_key_can_be_checked() {
 
 #[test]
 fn warnings_are_in_the_results() {
-    let history = "{:type :invoke, :process 0, :f :txn, :value [[:r 1 nil]]}
-        {:type :ok, :process 0, :f :txn, :value [[:r 1 0]]}
-        {:type :invoke, :process 0, :f :txn, :value [[:r 1 nil]]}
-        {:type :ok, :process 0, :f :txn, :value [[:r 1 0]]}";
-    let output = check(&["-w", "txn-rw-register", "-"], history);
+    let history = super::questions::edn(&["add 1", "read nil -> [1 1]"]);
+    let output = check(&["-w", "g-set", "-"], &history);
     assert_eq!(output.status.code(), Some(0), "{output:?}");
     let results = Edn::parse(text(&output.stdout)).unwrap();
     let warnings = results.get("warnings").unwrap().as_seq().unwrap();
-    assert!(warnings[0].name().unwrap().starts_with("reads returned 0"));
+    assert!(warnings[0].name().unwrap().contains("more than once"));
     assert_eq!(results.get("workload").unwrap().get("warnings"), None);
 }
 

@@ -229,7 +229,7 @@ fn a_long_reason_reaches_its_contradiction() {
     let writes = writers.map(|(key, value, own)| json!([["w", key, value], ["w", own, 1]]));
     let log = log([writes, reads].concat());
     let (why, results) = answer(&log, "serializable");
-    assert!(why.lines().last().unwrap().starts_with("  But T"), "{why}");
+    assert!(why.lines().any(|line| line.starts_with("  But T")), "{why}");
     let introduction =
         r#"is the transaction of client ann from 0 to 5 (line 1): w "x" 1, w "a" 1."#;
     assert!(

@@ -157,7 +157,7 @@ fn a_store_that_began_empty_has_no_default_value() {
     });
     let history = history.concat();
     let model = "--consistency-models serializable";
-    expect(&history, model, VALID, "values that were never written");
+    expect(&history, model, REFUSED, "`--initial-value null`");
     let empty = format!("{model} --initial-value null");
     expect(&history, &empty, INVALID, "no transaction wrote 999");
     expect(&history.replace("999", "nil"), &empty, VALID, "");

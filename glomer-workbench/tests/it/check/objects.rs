@@ -144,7 +144,10 @@ fn a_lost_subtraction_is_named_if_nothing_else_explains_the_sum() {
 fn a_verdict_that_depends_on_the_meaning_of_nil_gets_a_question() {
     for (workload, operations) in [
         ("lin-kv", "ok write 1; ok read 1; ok read nil"),
-        ("multi-register", "ok txn [[:w 0 1]]; ok txn [[:r 0 nil]]"),
+        (
+            "multi-register",
+            "ok txn [[:w 0 1]]; ok txn [[:r 0 1]]; ok txn [[:r 0 nil]]",
+        ),
     ] {
         let log = history(operations);
         let with = |meaning| format!("-w {workload} --nil-reads {meaning}");

@@ -1,0 +1,13 @@
+//! Verdicts that wait for the user to correct the history, or to say what it means.
+
+use crate::verdict::{Reason, Validity, Verdict};
+
+/// The figure with the question that an unknown verdict depends on.
+pub const QUESTION: &str = "question";
+
+/// Returns an unknown verdict with a question. `glomer check` refuses such a history.
+pub(super) fn ask(question: &str) -> Verdict {
+    Verdict::new(Validity::Unknown)
+        .figure(QUESTION, question)
+        .because(Reason::new(question))
+}
