@@ -66,6 +66,8 @@ impl Graph {
 
     /// Returns the strongly connected components (Tarjan's algorithm), the smallest first, or
     /// `None` if the search exceeds its budget.
+    ///
+    /// `adya`'s `sccs` hashes the end of each edge. With it, the check of 100,000 transactions takes 20 to 70 % longer.
     pub(crate) fn cycles(&self, budget: &mut usize) -> Option<Vec<Vec<u32>>> {
         const NEW: u32 = u32::MAX;
         *budget = budget.checked_sub(self.ends.len() + self.starts.len())?;

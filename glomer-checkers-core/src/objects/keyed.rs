@@ -20,12 +20,8 @@ pub(super) fn has_keys(history: &History) -> bool {
     !functions.is_empty() && functions.into_values().all(|has_key| has_key)
 }
 
-/// Checks the operations of each key by themselves. With several keys, the figures have the layout of
-/// Jepsen's independent checker.
-pub(super) fn each_key(history: &History, check: &dyn Fn(&History) -> Verdict) -> Verdict {
-    if !has_keys(history) {
-        return check(history);
-    }
+/// Returns the starts and ends of each key.
+pub(super) fn by_key(history: &History) -> BTreeMap<&Edn, Vec<&Op>> {
     let mut objects: BTreeMap<&Edn, Vec<&Op>> = BTreeMap::new();
     for (start, end) in history.pairs() {
         let key = start.key().unwrap_or(&Edn::Nil);
@@ -34,6 +30,16 @@ pub(super) fn each_key(history: &History, check: &dyn Fn(&History) -> Verdict) -
             .or_default()
             .extend([start].into_iter().chain(end));
     }
+    objects
+}
+
+/// Checks the operations of each key by themselves. With several keys, the figures have the layout of
+/// Jepsen's independent checker.
+pub(super) fn each_key(history: &History, check: &dyn Fn(&History) -> Verdict) -> Verdict {
+    if !has_keys(history) {
+        return check(history);
+    }
+    let objects = by_key(history);
     if objects.len() == 1 {
         return check(history);
     }

@@ -458,7 +458,14 @@ impl Object {
         match self.keys {
             Keys::OfRegisters => TypedHistory::read(history)
                 .map_or(0, |history| registers::keys_with_unwritten_reads(&history)),
-            _ if self.has_unknown_initial_values() => initial_values::unwritten(history).len(),
+            _ if self.has_unknown_initial_values() => match independent::split(history) {
+                Some(split) => (keyed::by_key(&split).into_values())
+                    .map(|part| {
+                        initial_values::unwritten(&part.into_iter().cloned().collect()).len()
+                    })
+                    .sum(),
+                None => initial_values::unwritten(history).len(),
+            },
             _ => 0,
         }
     }

@@ -128,8 +128,9 @@ const LOG_HEAD: usize = 10_000;
 /// Alternatively, `:key` names the register, set, counter, queue or lock of an entry.
 ///
 /// The reader makes two guesses in this notation, too: that an error beside `:fail` is no timeout, and that a further key of
-/// the invocations, such as `:table`, does not name their object. `:node` is the server, and an `:id` that never repeats is
-/// that of a request. The file keeps its notation if the options only answer these guesses, or rename operations.
+/// the invocations, such as `:table`, does not name their object. `:node` is the
+/// server, and a key that never repeats identifies the request, if it is `:id` or has more than 64 values.
+/// The file keeps its notation if the options only answer these guesses, or rename operations.
 #[derive(Clone, Debug, Default)]
 pub struct Reader {
     named: Named,

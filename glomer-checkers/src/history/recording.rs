@@ -122,7 +122,7 @@ impl Recording {
         Ok(Recording::new(format, collected))
     }
 
-    /// Drops the guesses about a history that a run recorded, whose errors and keys mean what they say.
+    /// Drops the guesses about a history whose errors and keys mean what they say.
     #[doc(hidden)]
     pub fn trust(&mut self) {
         if let Format::Tool(_, guesses) = &mut self.format {

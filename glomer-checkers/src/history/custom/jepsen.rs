@@ -2,7 +2,7 @@
 //!
 //! An answer must not send the file to the guesser, which reads other details differently, such as a missing result.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::mem;
 
 use glomer_checkers_core::edn::Edn;
@@ -14,14 +14,16 @@ use super::failures;
 use super::guess::{Effect, Guess, Reading, option};
 use super::names::{Field, Named};
 use super::outcomes::whole_text;
-use super::unread::{IS_IGNORED, IS_OBJECT};
+use super::survey::{MAX_KEYS, MAX_WORDS};
+use super::unread::{IS_IGNORED, IS_OBJECT, varies};
 use super::words::{EMPTY, FAULT, Meaning, among, is_outcome_name, matches, meaning_of_name};
 use crate::history::collect::Collected;
 use crate::history::entry::{KEY, Op, OpType, Process};
 
 /// Returns whether a key has a meaning in Jepsen's notation, beside the fields of an operation.
 pub(super) fn is_known_key(key: &str) -> bool {
-    among(key, "index key client node")
+    let of_logs = "poll-ms seek-to-beginning? sub-via sent unseen";
+    among(key, "index key client node") || among(key, of_logs)
 }
 
 /// Returns whether the options only rename operations, or answer the questions of this module.
@@ -76,7 +78,7 @@ pub(in crate::history) fn apply(history: &mut History, named: &Named) -> Vec<Str
         }
     }
     let fields = named.fields.iter();
-    let keys = fields.filter(|named| named.field == Field::Key && named.key != KEY);
+    let keys = fields.filter(|named| named.field == Field::Key);
     let keys: Vec<&str> = keys.map(|named| named.key.as_str()).collect();
     if !keys.is_empty() {
         add_keys(history, &keys);
@@ -93,7 +95,9 @@ fn add_keys(history: &mut History, names: &[&str]) {
     for op in ops.filter(|op| op.process != Process::Nemesis) {
         let named = names.iter().map(|name| op.extra(name).cloned());
         let mut parts: Vec<Edn> = named.map(Option::unwrap_or_default).collect();
-        parts.extend(op.key().cloned());
+        if !names.contains(&KEY) {
+            parts.extend(op.key().cloned());
+        }
         op.extra
             .retain(|(name, _)| name != KEY && !names.contains(&name.as_str()));
         let mut value = mem::take(&mut op.value);
@@ -125,25 +129,26 @@ pub(in crate::history) fn guesses(collected: &Collected, named: &Named) -> Vec<G
     keys.chain(failures::guesses(collected, named)).collect()
 }
 
-/// Returns the unread keys that may name the object of an operation: each function has them in its
-/// requests, with different values. What only a completion has is a result.
+/// Returns the unread keys whose values differ between requests. What only a completion has is a result.
 fn object_names(ops: &[Op]) -> Vec<&str> {
     let is_request = |op: &&Op| op.kind == OpType::Invoke && op.process != Process::Nemesis;
     let requests = || ops.iter().filter(is_request);
-    let mut all_functions = BTreeSet::new();
-    let mut functions: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
+    let mut keys = BTreeSet::new();
     for op in requests() {
-        all_functions.insert(op.f.as_str());
-        for (key, _) in op.extra.iter().filter(|(key, _)| !is_known_key(key)) {
-            functions.entry(key).or_default().insert(&op.f);
-        }
+        let ignores_key = among(&op.f, "txn transfer generate broadcast send poll");
+        let names = op.extra.iter().map(|(key, _)| key.as_str());
+        keys.extend(names.filter(|key| !is_known_key(key) || *key == KEY && ignores_key));
     }
-    functions.retain(|_, having| *having == all_functions);
 
-    let names = functions.into_keys().filter(|key| {
+    let names = keys.into_iter().take(MAX_KEYS).filter(|key| {
         let values: FxHashSet<Option<&Edn>> = requests().map(|op| op.extra(key)).collect();
-        let is_request_id = *key == "id" && values.len() == requests().count();
-        values.len() > 1 && !is_request_id
+        // Among few operations, each may have its own object.
+        let is_request_id =
+            values.len() == requests().count() && (*key == "id" || values.len() > MAX_WORDS);
+        // If only some operations have the key, compare those of one function.
+        let is_of_all = !values.contains(&None);
+        let groups = requests().map(|op| (if is_of_all { "" } else { &op.f }, op.extra(key)));
+        !is_request_id && varies(groups)
     });
     names.collect()
 }

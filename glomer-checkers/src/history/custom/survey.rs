@@ -15,9 +15,9 @@ use crate::history::source::Source;
 /// The maximum depth of a key in nested maps.
 const MAX_DEPTH: usize = 5;
 /// The maximum number of keys of one map. Values may be maps with ever new keys.
-const MAX_KEYS: usize = 200;
+pub(super) const MAX_KEYS: usize = 200;
 /// The number of different words that a column keeps.
-const MAX_WORDS: usize = 64;
+pub(super) const MAX_WORDS: usize = 64;
 
 /// All values under one key.
 #[derive(Debug, Default)]

@@ -361,7 +361,7 @@ impl<'a> Unread<'a> {
 }
 
 /// Returns whether the values of one group differ.
-fn varies<'v>(mut values: impl Iterator<Item = (&'v str, Option<&'v Edn>)>) -> bool {
+pub(super) fn varies<'v>(mut values: impl Iterator<Item = (&'v str, Option<&'v Edn>)>) -> bool {
     let mut firsts = FxHashMap::default();
     values.any(|(group, value)| *firsts.entry(group).or_insert(value) != value)
 }

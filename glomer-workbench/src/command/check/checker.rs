@@ -7,7 +7,6 @@ use glomer_checkers::history::Recording;
 use glomer_checkers_core::checker::Availability;
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{History, Op};
-use glomer_checkers_core::internal::counted;
 use glomer_checkers_core::internal::objects::{QUESTION, requiring_reads};
 use glomer_checkers_core::objects::{Expected, Object};
 use glomer_checkers_core::verdict::Validity;
@@ -236,6 +235,20 @@ impl<'a> Checker<'a> {
         self.is_guessed_as("g-set") && Object::named("pn-counter").is_ok_and(is_right)
     }
 
+    /// Returns whether the checker of transactions takes values that nobody wrote for initial ones, unasked.
+    fn may_hide_garbage(&self, history: &History) -> bool {
+        let has_garbage =
+            |object: Object| !object.is_register() && object.keys_with_unwritten_reads(history) > 0;
+        !self.knows_initial_values() && self.object().is_some_and(has_garbage)
+    }
+
+    fn knows_initial_values(&self) -> bool {
+        let Requirements {
+            expected, is_run, ..
+        } = &self.requirements;
+        *is_run || expected.unknown_initial_values || expected.is_initial_value_given
+    }
+
     fn is_guessed_as(&self, name: &str) -> bool {
         self.requirements.is_guessed && self.object().is_some_and(|object| object.name() == name)
     }
@@ -272,50 +285,42 @@ impl<'a> Checker<'a> {
             validity
         };
         recording.confirm(so_far, |other| {
-            if self.has_falling_tokens(other) {
+            if self.has_falling_tokens(other)
+                || validity == Validity::True && self.may_hide_garbage(other)
+            {
                 Validity::False
             } else {
                 self.check(other).workload.validity()
             }
         })?;
-        let Some(object) = self.object() else {
-            return Ok(None);
-        };
-        if given.is_run || validity == Validity::Unknown {
-            return Ok(None);
-        }
-        let is_stated =
-            given.expected.unknown_initial_values || given.expected.is_initial_value_given;
-        // The checker of transactions finds initial values by itself, so these may hide garbage.
-        if validity == Validity::True && (is_stated || object.is_register()) {
-            return Ok(None);
-        }
-        let keys = object.keys_with_unwritten_reads(history);
-        if keys == 0 {
-            return Ok(None);
-        }
         let question = format!(
-            "{GUESS}\n  reads of {} returned values that no operation wrote to them. Add {NOT_EMPTY} if \
-             the store was not empty at the start, or `--initial-value null` if it was.{advice}",
-            counted(keys, "key")
+            "{GUESS}\n  reads returned values that no operation wrote to their keys. Add {NOT_EMPTY} if \
+             the store was not empty at the start, or `--initial-value null` if it was.{advice}"
         );
-        if validity == Validity::True {
+        if validity == Validity::True && self.may_hide_garbage(history) {
             return Err(question);
         }
-        if recording.is_cut() {
+        let (Some(object), Validity::False, false) = (self.object(), validity, given.is_run) else {
+            return Ok(None);
+        };
+        let keys = object.keys_with_unwritten_reads(history);
+        if keys > 0 && recording.is_cut() {
             return Err(TRUNCATED_WRITE.to_owned());
         }
-        if is_stated || !object.is_register() {
+        if keys == 0 || self.knows_initial_values() || !object.is_register() {
             return Ok(None);
+        }
+        let hint = format!("{UNWRITTEN}. If the store was not empty at the start, add {NOT_EMPTY}");
+        // A hint is not worth the search for a sequential order.
+        if keys == 1 && given.has_models {
+            return Ok(Some(hint));
         }
 
         let mut other = self.clone();
         other.requirements.expected.unknown_initial_values = true;
         let not_empty = |history: &History| other.check(history).workload.validity();
         match not_empty(history) {
-            Validity::True if keys == 1 => Ok(Some(format!(
-                "{UNWRITTEN}. If the store was not empty at the start, add {NOT_EMPTY}"
-            ))),
+            Validity::True if keys == 1 => Ok(Some(hint)),
             Validity::True => Err(question),
             // Only both guesses together may explain the history.
             Validity::False => recording.confirm(validity, not_empty).map(|()| None),

@@ -22,7 +22,7 @@ use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::History;
 use glomer_checkers_core::internal::VerdictExt;
 use glomer_checkers_core::objects::{self, Object};
-use glomer_engine::internal::Workloads;
+use glomer_engine::internal::{AnyWorkload, Workloads};
 use glomer_engine::workloads::{LinKv, Workload};
 use glomer_test::internal::checks::verdicts::{Verdicts, WHY};
 use glomer_test::internal::explanation::Explanation;
@@ -181,9 +181,6 @@ impl<'a> Input<'a> {
             let error = "the history of this run is truncated: copy the whole file";
             return Err(file_error(file, error));
         }
-        if is_run {
-            recording.trust();
-        }
         let lacks_final_phase = stored::lacks_final_phase(file, &recording.history)?;
 
         let named = args.workload.as_deref().or(stored_workload);
@@ -193,6 +190,10 @@ impl<'a> Input<'a> {
             return Err(file_error(file, &no_workload(args, &recording)));
         };
 
+        // A run records only definite failures, and a custom workload reads its own keys.
+        if is_run || workloads.get(workload).is_ok_and(AnyWorkload::is_custom) {
+            recording.trust();
+        }
         // In Jepsen's per-key histories, only the directory name has the key.
         if !is_custom_log
             && Object::named(workload).is_ok_and(|object| object.name() == LinKv::NAME)

@@ -30,6 +30,44 @@ fn values_that_no_transaction_wrote_are_not_taken_for_initial_values() {
 }
 
 #[test]
+fn a_value_may_not_leak_between_the_tables_of_transactions() {
+    for key in ["table", "key"] {
+        let history = edn(&[
+            "txn [[:w :k 1]] :table 7",
+            "txn [[:r :k nil]] :table 7 -> [[:r :k 1]]",
+            "txn [[:r :k nil]] :table 8 -> [[:r :k 1]]",
+            "txn [[:w :j 2]] :table 8",
+            "txn [[:r :j nil]] :table 8 -> [[:r :j 2]]",
+        ]);
+        let history = history.replace("table", key);
+        let split = format!("--field key={key}");
+        expect(&history, "", REFUSED, &split);
+        expect(&history, &format!("--field ignore={key}"), VALID, "");
+        expect(&history, &split, REFUSED, "`--initial-value null`");
+        expect(
+            &history,
+            &format!("{split} --initial-value null"),
+            INVALID,
+            "",
+        );
+    }
+}
+
+#[test]
+fn a_key_that_never_repeats_in_a_long_history_names_no_object() {
+    let operations: Vec<String> = (0..40)
+        .flat_map(|value| {
+            [
+                format!("write {value} :uuid \"w{value}\""),
+                format!("read nil :uuid {value} -> {value}"),
+            ]
+        })
+        .collect();
+    let operations: Vec<&str> = operations.iter().map(String::as_str).collect();
+    expect(&edn(&operations), "", VALID, "other keys: uuid");
+}
+
+#[test]
 fn a_key_of_the_requests_may_name_their_object() {
     let tables = |key: &str, [write, read]: [&str; 2], value: u8| {
         let write =
@@ -78,6 +116,10 @@ fn a_key_of_the_requests_may_name_their_object() {
         }
     }
 
+    let of_one_write = edn(&["write 1", "write 2 :table 8", "read nil -> 2"]);
+    expect(&of_one_write, "", REFUSED, "`--field key=table`");
+    let of_all_writes = edn(&["write 1 :sync true", "read nil -> 1"]);
+    expect(&of_all_writes, "", VALID, "");
     let either_way = edn(&[
         "write 1 :table 7",
         "read nil :table 7 -> 1",

@@ -39,11 +39,11 @@ fn a_bank_is_cited_where_its_total_changes() {
     for (balances, words) in [
         (
             [whole, ":a 50", whole, whole, whole],
-            "lines 5 and 6 lacks account b",
+            "has account b, but another (lines 5 and 6",
         ),
         (
             [":b 50", whole, whole, whole, whole],
-            "lines 3 and 4 lacks account a",
+            "has account a, but another (lines 3 and 4",
         ),
         (
             [":a 50 :b nil", whole, whole, whole, whole],
@@ -106,6 +106,16 @@ fn a_register_is_refuted_without_trying_all_sequential_orders() {
         });
         operations.collect::<String>()
     };
+    let first_of_its_process = history(["199", "199"])
+        + &edn(&["read nil -> 4711"])
+            .replace(":index 0 :process 0", ":process 11")
+            .replace(":index 1 :process 0", ":process 11");
+    expect(
+        &first_of_its_process,
+        "--consistency-models sequential",
+        INVALID,
+        "`--unknown-initial-values`",
+    );
     for (last, words) in [
         (["199", "4711"], "no operation wrote 4711"),
         (
