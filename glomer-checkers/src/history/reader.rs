@@ -128,9 +128,9 @@ const LOG_HEAD: usize = 10_000;
 /// Alternatively, `:key` names the register, set, counter, queue or lock of an entry.
 ///
 /// The reader makes two guesses in this notation, too: that an error beside `:fail` is no timeout, and that a further key of
-/// the invocations, such as `:table`, does not name their object. `:node` is the
-/// server, and a key that never repeats identifies the request, if it is `:id` or has more than 64 values.
-/// The file keeps its notation if the options only answer these guesses, or rename operations.
+/// the invocations, such as `:table`, does not name their object. `:node` is the server, and a key that never repeats
+/// identifies the request, if it is `:id` or has more than 64 values. The file
+/// keeps its notation if the options only answer these guesses, or rename operations.
 #[derive(Clone, Debug, Default)]
 pub struct Reader {
     named: Named,
@@ -289,11 +289,13 @@ fn is_jepsens_log(source: &Source<'_>, text: &str) -> bool {
 
 /// Reads the operations in a log of Jepsen.
 fn jepsen_log(text: &str, named: &Named) -> Result<Recording, HistoryError> {
-    Ok(Recording::from_jepsen(
-        jepsen_log::read(text, named)?,
-        None,
-        named,
-    ))
+    let collected = jepsen_log::read(text, named)?;
+    if !jepsen::has_named_keys(&collected.ops, named) {
+        let message =
+            "a log of Jepsen has no keys that `--field` could name: check its history.edn";
+        return Err(HistoryError::Json(message.to_owned()));
+    }
+    Ok(Recording::from_jepsen(collected, None, named))
 }
 
 /// The entries of a file so far, in the notation that the first one has.

@@ -39,7 +39,10 @@ pub(in crate::history) fn takes(named: &Named) -> bool {
 /// Returns whether each key that the options name occurs in an entry.
 pub(in crate::history) fn has_named_keys(ops: &[Op], named: &Named) -> bool {
     let mut fields = named.fields.iter();
-    fields.all(|named| named.key == "index" || ops.iter().any(|op| op.extra(&named.key).is_some()))
+    fields.all(|named| {
+        named.field == Field::Ignore && named.key == "index"
+            || ops.iter().any(|op| op.extra(&named.key).is_some())
+    })
 }
 
 /// Gives an entry the function that the user's words name.

@@ -165,6 +165,7 @@ fn a_failure_may_be_a_timeout() {
     let log = "0 :invoke :write 2\n0 :fail :write 2 :timeout\n1 :invoke :read nil\n1 :ok :read 2\n";
     expect(log, "", REFUSED, "`--word info=timeout`");
     expect(log, "--word info=timeout", VALID, "");
+    expect(log, "--field key=table", REFUSED, "has no keys");
 }
 
 #[test]
