@@ -300,7 +300,7 @@ fn jepsen_log(text: &str, named: &Named) -> Result<Recording, HistoryError> {
 
 /// The entries of a file so far, in the notation that the first one has.
 enum Entries<'a> {
-    Jepsen(Collector<'a>),
+    Jepsen(Box<Collector<'a>>),
     Etcd(Vec<Edn>),
     Custom(Survey),
 }
@@ -330,7 +330,7 @@ fn read_entries(
             if named.is_empty() && etcd::is_operation(&entry) {
                 Entries::Etcd(Vec::new())
             } else if may_be_jepsens && is_jepsens(&entry) {
-                Entries::Jepsen(Collector::new(source.original(), named.clone()))
+                Entries::Jepsen(Box::new(Collector::new(source.original(), named.clone())))
             } else {
                 Entries::Custom(Survey::default())
             }
