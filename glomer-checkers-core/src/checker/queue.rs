@@ -258,11 +258,6 @@ where
         let reason = too_often(history, element);
         let reason = reason.and_others(duplicated.len() - 1, "element");
         verdict = match delivery {
-            Delivery::ExactlyOnce if history.is_foreign() => {
-                let text =
-                    "If elements may repeat, as in Jepsen's `total-queue`, add `-w total-queue`.";
-                verdict.because(reason.because(text, []))
-            }
             Delivery::ExactlyOnce => verdict.because(reason),
             Delivery::AtLeastOnce => verdict.warn(reason.headline()),
         };

@@ -73,10 +73,6 @@ fn a_stricter_verdict_says_so_and_names_the_option() {
     expect(&stale_nil, "", INVALID, "`--nil-reads unknown`");
     expect(&stale_nil, "--nil-reads unknown", VALID, "");
 
-    let twice = edn(&["enqueue 1", "dequeue nil -> 1", "dequeue nil -> 1"]);
-    expect(&twice, "", INVALID, "`-w total-queue`");
-    expect(&twice, "-w total-queue", VALID, "");
-
     let back = edn(&["add 1 => :info", "read nil -> 1", "read nil -> 0"]);
     expect(&back, "", INVALID, "`:final? true`");
     let between = edn(&["add 2 => :info", "read nil -> 1"]);
