@@ -2,9 +2,9 @@
 
 use glomer_runtime::Rng;
 
-use super::histories::{Call, Noted, append, or_nil, small, troubled};
+use super::histories::{Call, End, Noted, append, or_nil, small, troubled};
 use super::orders::has_order;
-use super::{compare, validity};
+use super::{check, compare, validity};
 
 type Registers = [Option<u64>; 2];
 
@@ -189,6 +189,23 @@ fn leaving_out_unobserved_writes_changes_no_verdict() {
     compare("lin-kv", padded, |calls| {
         has_order(&calls[..calls.len() - 500], Call::precedes, step).into()
     });
+}
+
+#[test]
+fn a_large_history_keeps_no_unobserved_write_pending() {
+    let mut calls = vec![Call {
+        process: 0,
+        start: 0,
+        end: 1,
+        outcome: End::Timeout,
+        is_final: false,
+        op: Op::Write(0, 4711),
+    }];
+    for (reads, is_pending) in [(1, true), (500, false)] {
+        (0..reads).for_each(|_| append(&mut calls, Op::Read(0, None), false));
+        let results = check("lin-kv", &calls).get("results").unwrap().to_string();
+        assert_eq!(results.contains("4711"), is_pending, "{results}");
+    }
 }
 
 #[test]
