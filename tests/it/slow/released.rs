@@ -10,7 +10,7 @@ use std::sync::{Mutex, PoisonError};
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
 
-const RELEASE: &str = "8d64ad0e";
+const RELEASE: &str = "fea1fbc9";
 
 const EXAMPLES: [&str; 5] = [
     "examples/latest",

@@ -26,7 +26,7 @@ pub(super) fn unpack(store: &str) -> Sandbox {
 }
 
 /// The stores with the same runs. Only the first has no events.
-pub(super) const WHOLE: [&str; 13] = [
+pub(super) const WHOLE: [&str; 14] = [
     "version-3/whole",
     "version-4/whole",
     "daa55856/whole",
@@ -40,6 +40,7 @@ pub(super) const WHOLE: [&str; 13] = [
     "08fb2924/whole",
     "844cf0d6/whole",
     "8d64ad0e/whole",
+    "fea1fbc9/whole",
 ];
 
 /// Returns the text between two others.
