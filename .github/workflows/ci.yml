@@ -37,5 +37,4 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
-      - uses: Swatinem/rust-cache@v2
-      - run: .ci/full first_steps
+      - run: RUST_VERSION=stable .ci/full quick_start

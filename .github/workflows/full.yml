@@ -12,7 +12,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        job: [released, nats, libraries, disks, languages, limits, features, searches, soaks, laws, packages, arm, macos, no_tracer, oldest_rust, first_steps, build_layout, benches, how_to, book, readme]
+        job: [released, nats, libraries, disks, languages, limits, features, searches, soaks, laws, packages, arm, macos, quick_start, build_layout, benches, how_to, book, readme]
     runs-on: ${{ matrix.job == 'arm' && 'ubuntu-24.04-arm' || 'ubuntu-latest' }}
     timeout-minutes: 90
     env:
