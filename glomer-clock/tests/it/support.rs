@@ -28,8 +28,11 @@ pub fn build(name: &str, compile: impl FnOnce(&Path) -> Command) -> PathBuf {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR"));
     fs::create_dir_all(folder).unwrap();
     let path = folder.join(name);
-    let output = compile(&path).output().unwrap();
+    // Under nextest, other processes build and run the same program.
+    let unfinished = path.with_extension(std::process::id().to_string());
+    let output = compile(&unfinished).output().unwrap();
     assert!(output.status.success(), "{output:?}");
+    fs::rename(unfinished, &path).unwrap();
     path
 }
 
