@@ -86,7 +86,8 @@ impl Engine {
     }
 
     fn needs_probes(&self) -> bool {
-        self.plan.has_probes() && !self.is_refuted()
+        let is_hurried = self.plan.experiment.max_catch_up.is_some() && !self.replies.has_overdue();
+        self.plan.has_probes() && !self.is_refuted() && !is_hurried
     }
 
     /// Returns whether a function has never succeeded, and some node that is not stuck can still try it.

@@ -348,6 +348,7 @@ impl Engine {
 
     /// Notes a message for which its client does not wait. If it is a late reply, its node is making progress.
     fn note_stray_reply(&mut self, now: Duration, client: Address, body: &str) {
+        self.epilogue.has_late_replies |= self.epilogue.cut.is_some();
         if self.replies.take_late(client, body) {
             self.renew_deadline(now);
         }

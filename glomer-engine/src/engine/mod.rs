@@ -179,8 +179,7 @@ impl Engine {
         for node in &plan.setting.nodes {
             network.add(node, Role::Server);
         }
-        let has_fresh_reads = plan.experiment.has_fresh_reads;
-        let services = Services::new(&mut network, seeds.next_u64(), has_fresh_reads);
+        let services = Services::new(&mut network, seeds.next_u64(), &plan);
         let names = network
             .addresses()
             .map(|address| network.name(address).into())

@@ -110,6 +110,7 @@ impl Engine {
                 None if self.epilogue.cut.is_some() => self.begin_step(now, Step::Reread),
                 None if !self.threads.all_free() => return false,
                 None if !self.recovers() => self.close_history(now),
+                None if self.plan.experiment.max_catch_up.is_some() => Phase::Recovering(now),
                 None if self.plan.setting.calms_down => {
                     Phase::Recovering(self.heal_network(now) + self.plan.recovery_time)
                 }

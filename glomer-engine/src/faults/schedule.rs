@@ -102,6 +102,9 @@ pub struct Modes {
     /// Whether calls on files count as the steps for which kills wait. `None` counts those that the driver sees.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub counts_file_calls: Option<bool>,
+    /// Whether `seq-kv` answers from the oldest state that it may, instead of a random one.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_stalest_reads: bool,
 }
 
 impl Default for Modes {
@@ -112,6 +115,7 @@ impl Default for Modes {
             draws_by_count: false,
             wakes_first: false,
             counts_file_calls: None,
+            has_stalest_reads: false,
         }
     }
 }

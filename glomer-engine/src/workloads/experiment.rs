@@ -28,7 +28,8 @@ pub struct Experiment {
     pub max_work: Option<u64>,
     /// The load phase ends early once it has drawn this many operations.
     pub max_operations: Option<u64>,
-    /// The run ends early if its retried final reads keep showing further values for this long.
+    /// The run does not wait for slow nodes: its final reads follow the load at once, and it ends early if their retries
+    /// keep showing further values for this long. It has probes only if a request lacks its reply.
     pub max_catch_up: Option<Duration>,
     /// Whether the history truncates long results once it exceeds its memory. The checker still gets them whole.
     pub truncates_history: bool,

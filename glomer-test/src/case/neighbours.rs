@@ -8,7 +8,6 @@
 //! neighbours are whole runs, which keep only its settings, and draw new operations and faults.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use glomer_engine::faults::Effect;
 use glomer_engine::faults::plan::Plan;
@@ -60,7 +59,7 @@ impl Case {
         let mut drawn = Vec::new();
         let factor = draw_factor(seed);
         if factor != 1.0 {
-            stretch(&mut variant, factor);
+            variant.stretch(factor);
             drawn.push(format!("times stretched by {factor}"));
         }
         if let Some((from, to)) = move_crash(&mut variant, seed) {
@@ -132,21 +131,6 @@ fn draw_factor(seed: u64) -> f64 {
         return 1.0;
     }
     (MAX_FACTOR.powf(rng.unit()) * 10.0).round() / 10.0
-}
-
-fn stretch(schedule: &mut Schedule, factor: f64) {
-    let later = |time: Duration| duration(time.as_secs_f64() * factor);
-    for op in &mut schedule.operations {
-        op.at = later(op.at);
-    }
-    for fault in &mut schedule.faults {
-        fault.begin = later(fault.begin);
-        fault.end = fault.end.map(later);
-    }
-    for write in &mut schedule.triggers {
-        *write = later(write.start)..later(write.end);
-    }
-    schedule.time_limit = later(schedule.time_limit);
 }
 
 /// May change one count of steps, and then returns its old and new value. The others stay, as the bug may need them.

@@ -26,7 +26,8 @@ pub enum Hosting {
     InProcess,
     /// As processes.
     Processes,
-    /// As processes under `glomer-clock`.
+    /// As processes that need `glomer-clock`, for their time or for a fault. One with the clock protocol costs little
+    /// more under `--traced`, and counts as a plain process.
     Traced,
 }
 

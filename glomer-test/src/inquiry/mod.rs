@@ -42,6 +42,8 @@ pub struct Inquiry {
     pub experiments: Experiments,
     /// The change to a message with which the run was valid.
     pub remedy: Option<SavingChange>,
+    /// The settings that the failure needs beyond those of Maelstrom's command, each in a few words.
+    pub needed_load: Vec<String>,
     /// For a smallest run, whether Maelstrom would accept the run that it was shrunk from.
     pub original_passes_maelstrom: bool,
     /// What the further runs changed, or why they could not take place.
@@ -60,6 +62,7 @@ impl Inquiry {
             trial,
             experiments: Experiments::default(),
             remedy: None,
+            needed_load: Vec::new(),
             original_passes_maelstrom: false,
             warnings: Vec::new(),
             notes: Vec::new(),

@@ -108,16 +108,16 @@ fn nondeterminism(lab: &Lab<'_>, first: &Trial, second: &Recording) -> Option<St
     }
 
     // The tracer seeds hash tables, too.
-    if host != Hosting::Traced
-        && let Some(why) = difference::in_order_of_items(&first.run, &second.run)
-    {
+    let is_traced =
+        host == Hosting::Traced || host == Hosting::Processes && first.case.traced == Some(true);
+    if !is_traced && let Some(why) = difference::in_order_of_items(&first.run, &second.run) {
         return Some(why);
     }
     Some(match host {
         Hosting::InProcess => format!("{}. {difference}", difference::causes()),
         Hosting::Processes | Hosting::Traced => format!(
             "a second run with this seed was different, so the nodes are not deterministic; {}. {difference}",
-            difference::causes_in_process(host == Hosting::Traced)
+            difference::causes_in_process(is_traced)
         ),
     })
 }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use glomer_checkers_core::internal::ReasonExt;
 use glomer_checkers_core::verdict::Validity;
-use glomer_engine::internal::engine::problem::ProblemKind;
+use glomer_engine::internal::engine::problem::{Limit, ProblemKind};
 use glomer_engine::internal::engine::shortcuts::Shortcuts;
 
 use super::Trial;
@@ -82,6 +82,29 @@ impl Trial {
             _ => probes,
         });
         Some(run.startup + times.min()?)
+    }
+
+    /// Returns the failures and the caveats that a correct node would not have just by being slow, the worst first.
+    pub fn beyond_slowness(&self) -> impl Iterator<Item = &Finding> {
+        let all = self.failures().chain(self.at(&self.judgement.caveats));
+        all.filter(|finding| match finding {
+            Finding::Dropped { .. } | Finding::Unanswered { .. } => true,
+            Finding::Late(_) | Finding::Refused { .. } | Finding::NoOperation => false,
+            Finding::EarlyEnd { problem, .. } => !matches!(
+                problem.kind,
+                ProblemKind::Limit {
+                    limit: Limit::Work,
+                    ..
+                }
+            ),
+            _ => self.diagnose(finding) != Diagnosis::Unserved,
+        })
+    }
+
+    /// Returns whether requests timed out without a fault.
+    pub fn has_timeouts(&self) -> bool {
+        let mut findings = self.findings.iter();
+        findings.any(|finding| matches!(finding, Finding::TimedOut { .. }))
     }
 
     /// Returns whether the [failure](Trial::failure) is unsafe, or may be only slow.

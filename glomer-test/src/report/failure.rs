@@ -122,9 +122,11 @@ impl Layout<'_> {
             let drawn = shown.case.turn_latency_of(&shown.plan);
             settings.extend(drawn.map(|max| format!("turn latency up to {} ms", millis(max))));
         }
-        let needs_no_setting = shown.shows_only_errors() && shown.run.journal.faults().is_empty();
-        (!settings.is_empty() && !needs_no_setting)
-            .then(|| format!("Settings: {}", settings.join(", ")))
+        if shown.shows_only_errors() && shown.run.journal.faults().is_empty() {
+            settings.clear();
+        }
+        settings.splice(0..0, shown.inquiry.needed_load.clone());
+        (!settings.is_empty()).then(|| format!("Settings: {}", settings.join(", ")))
     }
 
     /// Returns the end of the log of a node with a problem. After a panic, returns only what *Why* lacks: the directory of

@@ -83,9 +83,14 @@ impl Report {
 
     /// Returns what a valid verdict would hide, each in a few words.
     pub(crate) fn caveats(&self) -> impl Iterator<Item = (Identity, String)> {
-        let errors = &self.run.node_errors;
         let caveats = self.at(&self.judgement.caveats);
-        let words = move |finding: &Finding| match (finding, errors.causes.first()) {
+        caveats.map(|caveat| (caveat.identity(), self.headline(caveat)))
+    }
+
+    /// Describes a finding of the run in a few words.
+    pub fn headline(&self, finding: &Finding) -> String {
+        let errors = &self.run.node_errors;
+        match (finding, errors.causes.first()) {
             (Finding::Panicked(first), _) => panicked(first),
             (Finding::NodeErrors { .. }, Some(first)) => {
                 let is_alone = errors.causes.iter().all(|cause| cause.node == first.node);
@@ -94,8 +99,7 @@ impl Report {
                 format!("{who} reported {count}")
             }
             _ => finding.reason(&self.run, &self.plan).headline().to_owned(),
-        };
-        caveats.map(move |caveat| (caveat.identity(), words(caveat)))
+        }
     }
 
     /// Returns the first uncaught panic or exception in the logs, as a warning.

@@ -632,6 +632,11 @@ impl Summary {
         )
     }
 
+    /// Returns whether a run had a caveat of this kind.
+    pub fn has_caveat(&self, identity: &Identity) -> bool {
+        self.caveats.contains_key(identity)
+    }
+
     fn first_caveat(&self, kind: Kind) -> Option<&Repeated> {
         let groups = self
             .caveats

@@ -59,6 +59,22 @@ impl<'a> Search<'a> {
         inputs: &Inputs<'_>,
         listener: &mut Listener<'_>,
     ) -> io::Result<Option<Investigation>> {
+        let last = self.find(indices, inputs, listener)?;
+        let listener = Mutex::new(listener);
+        last.map(|(index, last)| self.investigate(last, index, &|event| locked(&listener)(event)))
+            .transpose()
+    }
+
+    /// Like [`run`](Search::run), but leaves the last run to the caller, with its index.
+    ///
+    /// # Errors
+    /// The same.
+    pub fn find(
+        &self,
+        indices: impl Iterator<Item = u64> + Send,
+        inputs: &Inputs<'_>,
+        listener: &mut Listener<'_>,
+    ) -> io::Result<Option<(u64, Inquiry)>> {
         let open = OpenRuns::default();
         let has_ended = AtomicBool::new(false);
         let listener = Mutex::new(listener);
@@ -94,13 +110,10 @@ impl<'a> Search<'a> {
         let run = |thread: usize, index: u64| run(thread, index).transpose();
         let last = match self.threads {
             Threads::This => indices.find_map(|index| run(0, index)),
+            // Several threads may have a last run, and only the earliest of these counts.
             Threads::New(count) => find_first_on(count, indices, run).map(|(_, last)| last),
         };
-
-        // Several threads may have a last run, and only the earliest of these counts.
-        let last = last.transpose()?;
-        last.map(|(index, inquiry)| self.investigate(inquiry, index, &emit))
-            .transpose()
+        last.transpose()
     }
 
     /// Adds the runs at these indices to the summary, and neither shrinks nor explains those that fail.

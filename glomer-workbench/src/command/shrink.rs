@@ -15,7 +15,7 @@ use glomer_test::internal::case::{Case, ClockKind};
 use glomer_test::internal::inquiry::sameness::has_stored_failure;
 use glomer_test::internal::inquiry::shrink::parts;
 use glomer_test::internal::inquiry::shrink::replays::Replays;
-use glomer_test::internal::inquiry::{Inquiry, repetition};
+use glomer_test::internal::inquiry::{Detail, Inquiry, repetition};
 use glomer_test::internal::judge::Ending;
 use glomer_test::internal::judge::Trial;
 use glomer_test::internal::report::Report;
@@ -174,7 +174,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     if was_virtual && let Some(challenge) = &summary.challenge {
         job.challenge.get_or_init(|| challenge.clone());
     }
-    let mut inquiry = job.run_seed(schedule.seed)?;
+    let mut inquiry = job.run_seed(schedule.seed, Detail::Checks)?;
     // Another failure must also fail `glomer test --schedule`, which excuses a short run for having little to examine.
     if inquiry.trial.ending() != Ending::Valid
         && (stored.as_ref()).is_some_and(|stored| !has_stored_failure(stored, &inquiry.trial))

@@ -10,7 +10,8 @@ use crate::GLOMER;
 use crate::output::without_numbers;
 
 const NODE: &str = include_str!("../../nodes/challenger.py");
-const CHALLENGE: &str = "challenge --bin node.py --no-shrink";
+/// The tracer would add a start of the node, and make these tests slower.
+const CHALLENGE: &str = "challenge --bin node.py --no-shrink --traced false";
 
 fn challenge(args: &str, expected_code: i32) -> (Sandbox, String) {
     challenge_with(NODE, args, expected_code)
@@ -122,14 +123,6 @@ fn a_challenge_whose_last_run_is_interrupted_is_not_done() {
 }
 
 #[test]
-fn an_interrupted_sparse_run_does_not_confirm_the_short_one() {
-    // The node is correct. It rejects requests at first, and only the sparse run has so few of them.
-    let node = interrupting("kind == 'read' and now > 2 * SECOND and requests < 30");
-    let (_, text) = challenge_with(&node, "3a --seed 1 -- rejects-at-first", 255);
-    assert!(!text.contains("is invalid"), "{text}");
-}
-
-#[test]
 fn the_short_run_of_a_slow_node_leaves_no_trace() {
     for variant in ["refuses-at-first", "batches"] {
         let (sandbox, text) = challenge(&format!("3a --seed 1 --log-stderr -- {variant}"), 0);
@@ -146,7 +139,7 @@ fn a_node_gets_as_much_time_as_in_an_official_run() {
 #[test]
 fn only_runs_that_may_be_stored_record_states() {
     let (sandbox, _) = challenge("1 --runs 4 --jobs 1", 0);
-    assert_eq!(starts(&sandbox), [true, true, false, false, false]);
+    assert_eq!(starts(&sandbox), [false, true, false, false, false]);
 
     // Only the second run has this value.
     let node = NODE.replace("else values}", "else list(set(values) - {116})}");
@@ -184,7 +177,7 @@ fn a_warning_of_several_runs_appears_once_and_a_late_reply_is_a_caveat() {
 
 #[test]
 fn a_race_between_clients_fails_the_challenge_and_the_command_keeps_the_options() {
-    let options = ["--init-timeout 30", "--jobs 3", "--store other"];
+    let options = ["--no-shrink", "--jobs 3", "--store other"];
     let (sandbox, text) = challenge(&format!("4 --seed 1 {} -- counter", options.join(" ")), 1);
     assert!(text.contains("a run with many clients failed"), "{text}");
     let command = printed(&text, "test")[0];
@@ -231,20 +224,6 @@ fn the_stored_run_is_the_failed_one_or_else_the_first_official_one() {
 }
 
 #[test]
-fn further_seeds_are_short_and_blame_no_slow_node() {
-    // The node serves no request of a short run.
-    let node = NODE.replace(
-        r#"has("in-store"):"#,
-        r#"has("in-store") and now > 2 * SECOND:"#,
-    );
-    let (sandbox, text) = challenge_with(&node, "4 --json -- in-store refuses-at-first", 0);
-    let outcome = &serde_json::from_str::<Value>(&text).unwrap()[0];
-    let [official, short] = ["runs", "short_runs"].map(|key| outcome[key].as_u64().unwrap());
-    assert!(short > 0 && official + short == 20, "{text}");
-    assert_eq!(stored_counters(&sandbox), 1);
-}
-
-#[test]
 fn without_a_tracer_a_challenge_runs_in_real_time_unless_the_user_chose_the_clock() {
     let run = |options: &'static str| {
         let sandbox = Sandbox::new(GLOMER);
@@ -280,10 +259,12 @@ fn a_bug_that_needs_one_late_message_is_a_caveat() {
     assert!(text.contains(caveat), "{text}");
     let command = printed(&text, "test")[0];
     assert_eq!(exit_code(&sandbox, command), Some(1));
-    let without_fault = command
-        .replace("--nemesis tail-latency", "")
-        .replace("--nemesis-interval 1000", "");
-    assert_eq!(exit_code(&sandbox, &without_fault), Some(0));
+    let mut replayed = schedule(&sandbox);
+    replayed["faults"] = json!([]);
+    sandbox.write("healed.json", replayed.to_string());
+    let (code, text) =
+        sandbox.glomer("test --schedule healed.json --bin node.py -- counter in-order");
+    assert_eq!(code, Some(0), "{text}");
 }
 
 #[test]

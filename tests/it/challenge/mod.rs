@@ -4,3 +4,4 @@ mod contract;
 mod extra_runs;
 mod loops;
 mod slow;
+mod worst_cases;

@@ -160,8 +160,8 @@ fn a_line_outside_of_a_turn_marks_the_run() {
     let challenge = [
         "challenge",
         "3a",
-        "--clock",
-        "virtual",
+        "--traced",
+        "false",
         "--seed",
         "1",
         "--bin",

@@ -82,8 +82,7 @@ fn command(args: &str) -> String {
 
 #[test]
 fn a_challenge_ends_with_why_and_a_hash_set_costs_one_sentence() {
-    let text =
-        command("challenge 3b -q --clock virtual --seed 1 --bin ./learner -- never-forwards");
+    let text = command("challenge 3b -q --traced false --seed 1 --bin ./learner -- never-forwards");
     // A challenge draws its turn latencies, which decide the times and the order of the final reads.
     let text = stable(&text);
     let mut lines: Vec<String> = text.lines().map(str::to_owned).collect();

@@ -159,10 +159,10 @@ fn files_of_a_newer_version_are_refused() {
     let sandbox = unpack("version-1/runs");
     let schedule = Path::new(INVALID).join("schedule.json");
     let text = fs::read_to_string(sandbox.path("").join(&schedule)).unwrap();
-    let newer = text.replacen('{', "{\"version\": 16, \"new\": [],", 1);
+    let newer = text.replacen('{', "{\"version\": 17, \"new\": [],", 1);
     fs::write(sandbox.path("").join(&schedule), newer).unwrap();
     let expected = format!(
-        "{}: written by a newer version of Glomer, in version 16 of its format",
+        "{}: written by a newer version of Glomer, in version 17 of its format",
         schedule.display()
     );
     for command in [

@@ -213,9 +213,9 @@ fn a_challenge_repeats_one_run_at_full_speed_and_says_so_first() {
     assert_eq!(code, Some(1), "{text}");
     assert_eq!(text.matches("Repeating it").count(), 1, "{text}");
 
-    // The run of the official length is the one that was repeated.
+    // The short run was repeated, and no official run followed.
     let schedule: Value = serde_json::from_str(&sandbox.kept("schedule.json")).unwrap();
-    assert_eq!(schedule["time-limit"], 10.0);
+    assert_eq!(schedule["time-limit"], 1.0);
     assert!(
         in_one_line(&text).contains("failed in the same way"),
         "{text}"

@@ -58,6 +58,10 @@ pub struct Epilogue {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[doc(hidden)]
     pub late_reply: Option<String>,
+    /// Whether a reply came during the epilogue, after its client had given up. Its node is slow, and not deadlocked.
+    #[serde(skip)]
+    #[doc(hidden)]
+    pub has_late_replies: bool,
     /// The most frequent message type of a loop that still ran when the run ended.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[doc(hidden)]

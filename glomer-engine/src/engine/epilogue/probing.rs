@@ -49,7 +49,8 @@ pub(crate) struct Probing {
     threads: Vec<Prober>,
     /// When an operation of the step first succeeded, or showed more than the one before it.
     first_advance: Option<Duration>,
-    /// Whether the other threads of a node give up with the first one. Each would otherwise renew the deadline.
+    /// Whether the other threads of a node give up with the first one. Each would otherwise renew the deadline, which
+    /// takes minutes in real time.
     gives_up_together: bool,
 }
 
@@ -126,7 +127,7 @@ impl Probing {
             tries_next: step == Step::Probe && !plan.workload.is_custom(),
             threads: vec![prober; threads],
             first_advance: None,
-            gives_up_together: plan.experiment.max_catch_up.is_some(),
+            gives_up_together: !is_virtual,
         }
     }
 
@@ -278,8 +279,11 @@ impl Probing {
         prober.passed += 1;
         let tries = std::mem::take(&mut prober.tries);
         if !answer.is_result() || self.gives_up_together {
-            for thread in self.threads_from(thread) {
-                self.threads[thread].has_given_up = true;
+            for other in self.threads_from(thread).skip(1) {
+                let prober = &mut self.threads[other];
+                prober.has_given_up = true;
+                // Without one more read, the checker would call the values lost that were only late for this thread.
+                prober.due = answer.is_result().then_some(now + TICK);
             }
         }
         Some(Outcome::GaveUp { tries, unseen })

@@ -12,6 +12,8 @@ use glomer_runtime::sim::service::{self, Service};
 use glomer_runtime::sim::{Address, Network, Passage, Role};
 use rustc_hash::FxHashMap;
 
+use crate::faults::plan::Plan;
+
 pub(crate) struct Services {
     services: FxHashMap<Address, Box<dyn Service>>,
     /// By service and sender.
@@ -21,12 +23,16 @@ pub(crate) struct Services {
 }
 
 impl Services {
-    /// Adds the services to a network. With `has_fresh_reads`, `seq-kv` is linearizable.
-    pub(crate) fn new<T>(network: &mut Network<T>, seed: u64, has_fresh_reads: bool) -> Services {
+    /// Adds the services to a network.
+    pub(crate) fn new<T>(network: &mut Network<T>, seed: u64, plan: &Plan) -> Services {
         let mut services = FxHashMap::default();
         for (name, mut service) in service::defaults() {
-            if has_fresh_reads && name == "seq-kv" {
-                service = Box::<service::LinKv>::default();
+            if name == "seq-kv" {
+                if plan.experiment.has_fresh_reads {
+                    service = Box::<service::LinKv>::default();
+                } else if plan.modes().has_stalest_reads {
+                    service = Box::new(service::SeqKv::stalest());
+                }
             }
             services.insert(network.add(name, Role::Service), service);
         }

@@ -8,6 +8,7 @@ use glomer_runtime::sim::MessageChange;
 
 use super::Schedule;
 use crate::faults::Effect;
+use crate::faults::limits::LONGEST;
 use crate::workloads::{AnyWorkload, Notation};
 
 #[doc(hidden)]
@@ -42,6 +43,22 @@ impl Schedule {
             seed,
             ..self.clone()
         }
+    }
+
+    /// Multiplies all times by a factor.
+    pub fn stretch(&mut self, factor: f64) {
+        let later = |time: Duration| time.mul_f64(factor).min(LONGEST);
+        for op in &mut self.operations {
+            op.at = later(op.at);
+        }
+        for fault in &mut self.faults {
+            fault.begin = later(fault.begin);
+            fault.end = fault.end.map(later);
+        }
+        for write in &mut self.triggers {
+            *write = later(write.start)..later(write.end);
+        }
+        self.time_limit = later(self.time_limit);
     }
 
     /// Returns the schedule up to a time.

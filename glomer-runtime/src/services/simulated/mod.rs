@@ -137,13 +137,55 @@ pub struct SeqKv {
     changed: VecDeque<(u64, Json)>,
     /// The latest state that each client has seen.
     seen: HashMap<String, u64>,
+    /// If reads are as stale as possible, the next state of each client that has asked.
+    catch_ups: Option<HashMap<String, CatchUp>>,
     bytes: usize,
 }
+
+/// The state that was the latest at a request of a client, and the time from which that client sees it.
+#[derive(Clone, Copy, Debug)]
+struct CatchUp {
+    state: u64,
+    due: Duration,
+}
+
+/// How long the stalest `seq-kv` hides a state from a client that keeps asking. A lock in the store may take twice
+/// as long to show as free, which is still within the timeout of a client.
+const STALE_FOR: Duration = Duration::from_secs(2);
 
 /// The number of states that `seq-kv` keeps, including the latest one.
 const STATES_KEPT: u64 = 32;
 
 impl SeqKv {
+    /// Returns a store that answers from the oldest state that it may. A client catches up only with what it could have
+    /// seen at an earlier request, 2 s ago or more. So polling works, and a burst of reads does not.
+    #[doc(hidden)]
+    pub fn stalest() -> SeqKv {
+        SeqKv {
+            catch_ups: Some(HashMap::new()),
+            ..SeqKv::default()
+        }
+    }
+
+    /// Chooses the state on which a request of this client takes effect, unless it changes something.
+    fn choose_state(&mut self, now: Duration, client: &str, rng: &Rng) -> u64 {
+        let seen = self.seen.get(client).copied().unwrap_or(0);
+        let oldest = seen.max(self.oldest());
+        let Some(catch_ups) = &mut self.catch_ups else {
+            return rng.range(oldest..self.latest + 1);
+        };
+
+        let next = CatchUp {
+            state: self.latest,
+            due: now + STALE_FOR,
+        };
+        let pending = catch_ups.entry(client.to_owned()).or_insert(next);
+        if now < pending.due {
+            return oldest;
+        }
+        oldest.max(std::mem::replace(pending, next).state)
+    }
+
     /// Returns the value of a key in a state.
     fn value(&self, key: &Json, state: u64) -> Option<&Json> {
         let versions = self.versions.get(key)?;
@@ -187,14 +229,13 @@ impl Service for SeqKv {
         self.bytes
     }
 
-    fn handle(&mut self, _: Duration, src: &str, body: &str, rng: &mut Rng) -> Option<String> {
+    fn handle(&mut self, now: Duration, src: &str, body: &str, rng: &mut Rng) -> Option<String> {
         let request = match KvRequest::read(body)? {
             Ok(request) => request,
             Err(unreadable) => return Some(unreadable),
         };
         let key = request.key();
-        let seen = self.seen.get(src).copied().unwrap_or(0);
-        let state = rng.range(seen.max(self.oldest())..self.latest + 1);
+        let state = self.choose_state(now, src, rng);
         let in_the_past = self.value(key, state);
         let mut step = request.apply(in_the_past, Flavour::Usual);
         let seen = match &step.written {

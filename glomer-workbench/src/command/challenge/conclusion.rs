@@ -1,99 +1,185 @@
-//! Stores the run with which a challenge ends, and puts its result together.
+//! Stores the runs with which a challenge ends, and puts its result together.
 
+use std::collections::BTreeSet;
 use std::io;
 use std::path::Path;
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::verdict::Validity;
-use glomer_test::internal::case::{Case, option};
 use glomer_test::internal::explanation::without_backtraces;
-use glomer_test::internal::inquiry::Inquiry;
-use glomer_test::internal::judge::Ending;
+use glomer_test::internal::inquiry::Detail;
+use glomer_test::internal::judge::{Ending, Trial};
 use glomer_test::internal::report::Report;
 use glomer_test::internal::report::blocks::Blocks;
 use glomer_test::internal::report::results::messages_per_operation;
 use glomer_test::internal::report::summary::Summary;
 use glomer_test::internal::search::Event;
+use glomer_test::internal::stored::folder::NODE_LOGS;
 use glomer_test::internal::stored::summary::ChallengeSeed;
 
+use super::load;
 use super::outcome::{BROKEN, ChallengeResult, ChallengeRun, warnings_of};
-use super::series::{Passed, Series};
-use super::stages::{Purpose, Stage};
+use super::series::{Series, StageRuns};
+use super::stages::Stage;
 use crate::command::terminal::layout::print;
-use crate::command::terminal::shell::{shell_command, this_program};
 use crate::command::test::job::Job;
 use crate::command::test::output::warn_of_unrepeatable;
 use crate::command::test::saving::Saver;
 
 impl Series<'_> {
-    /// Stores the first official run, with the caveat of all runs.
-    pub(super) fn pass(&self, passed: Passed<'_>) -> io::Result<ChallengeRun> {
-        let Passed {
-            job,
-            mut report,
-            mut run,
-        } = passed;
-        report.set_caveat(if run.outcome.done {
-            run.outcome.caveat.clone()
+    /// Stores the first official run with the caveat of all stages, and each further run that has a new caveat.
+    pub(super) fn pass(&self, mut passed: Vec<StageRuns<'_>>) -> io::Result<ChallengeRun> {
+        let mut on_page: Vec<_> = passed
+            .extract_if(.., |runs| runs.stage.is_on_page)
+            .collect();
+        let mut official = on_page.remove(0);
+        let mut run = self.result(&official.report, &official.summary);
+        for runs in &on_page {
+            run.add_partitions(&runs.summary, &runs.report);
+        }
+
+        let mut seen = BTreeSet::new();
+        for mut further in passed {
+            let new = further.report.beyond_slowness().find(|finding| {
+                let mut known = on_page.iter().chain([&official]);
+                !seen.contains(&finding.identity())
+                    && !known.any(|runs| runs.summary.has_caveat(&finding.identity()))
+            });
+            if let Some(finding) = new {
+                seen.insert(finding.identity());
+                let caveat = format!(
+                    "{}, {}",
+                    further.stage.name,
+                    further.report.headline(finding)
+                );
+                self.add_caveat(caveat, &mut further, &mut official.report, &mut run)?;
+            }
+        }
+
+        let StageRuns {
+            job, mut report, ..
+        } = official;
+        if job.is_interrupted() {
+            run.interrupt();
+            report.set_caveat(Some(format!(
+                "challenge {} was interrupted",
+                self.challenge.name
+            )));
         } else {
-            Some(format!("challenge {} was interrupted", self.challenge.name))
-        });
-        self.name_challenge(&job, Purpose::Official, report.seed);
+            report.set_caveat(run.outcome.caveat.clone());
+        }
+        self.name_challenge(&job, report.seed, false);
         warn_of_unrepeatable(&report, &job.progress);
         let (dir, _) = job.store(&mut report)?;
         self.finish(&job, &report, &dir, &mut run)?;
         Ok(run)
     }
 
-    /// Shrinks and stores the run that has failed a stage. `summary` has the earlier runs of that stage.
+    /// Stores a further run, and adds its caveat to the official run and to the result.
+    fn add_caveat(
+        &self,
+        caveat: String,
+        further: &mut StageRuns<'_>,
+        official: &mut Report,
+        run: &mut ChallengeRun,
+    ) -> io::Result<()> {
+        let StageRuns { job, report, .. } = further;
+        self.name_challenge(job, report.seed, true);
+        let (dir, _) = job.store(report)?;
+
+        let command = job.shared_command(report, &dir);
+        let results = &mut official.results;
+        results
+            .warnings
+            .push(format!("{caveat}. To repeat that run: {command}"));
+        results.commands.push(command);
+
+        let logs = dir.join(NODE_LOGS);
+        let text = format!(
+            "{caveat}. The logs are in {}. To repeat that run:",
+            logs.display()
+        );
+        let warning = Blocks::command(text, job.command(report, &dir));
+        run.outcome.warnings.push(warning.to_string());
+        run.warnings.push(warning);
+        run.outcome.caveat = Some(caveat);
+        Ok(())
+    }
+
+    /// Shrinks and stores the run that has failed a stage. `official` has the official runs, if they have passed.
     pub(super) fn fail(
         &self,
-        stage: &Stage,
-        job: &Job<'_>,
-        failed: Inquiry,
-        summary: Summary,
+        failed: StageRuns<'_>,
+        official: Option<&StageRuns<'_>>,
+        stages: &[Stage],
     ) -> io::Result<ChallengeRun> {
+        let StageRuns {
+            stage,
+            job,
+            summary,
+            report,
+        } = failed;
         job.progress.release();
-        match stage.purpose {
-            Purpose::Short if !failed.trial.fails_with_any_seed() => job
-                .progress
-                .print("A first run of one second failed, so the official runs are skipped."),
-            Purpose::Short | Purpose::Official | Purpose::Partitions => {}
-            _ => job.progress.print(&format!(
-                "The official runs passed, but a run {} failed.",
-                stage.name
-            )),
+        if !stage.is_on_page && !report.fails_with_any_seed() {
+            let name = stage.name;
+            job.progress.print(&match official {
+                Some(_) => format!("The official runs passed, but a run {name} failed."),
+                None => format!("A first run {name} failed, so the official runs are skipped."),
+            });
         }
 
-        self.name_challenge(job, stage.purpose, failed.trial.seed);
-        let mut saver = Saver::new(job);
+        let page = stages.iter().find(|stage| stage.is_on_page);
+        let page = page.expect("each challenge has an official stage");
+        self.name_challenge(&job, report.seed, official.is_some() && !stage.is_on_page);
+        let mut saver = Saver::new(&job);
+        let mut needed_load = Vec::new();
         let search = job.search(summary, false);
-        let last = search.adopt(failed, &mut |mut event| {
-            if let Event::Judged(run) = &event {
-                warn_of_unrepeatable(&run.report, &job.progress);
+        let last = search.adopt(report.inquiry, &mut |mut event| {
+            match &mut event {
+                Event::Judged(run) => warn_of_unrepeatable(&run.report, &job.progress),
+                Event::Investigated(run) if !job.is_interrupted() => {
+                    let shown = match &mut run.smallest {
+                        Some(Ok(smallest)) => &mut smallest.outcome,
+                        _ => &mut run.report,
+                    };
+                    needed_load = load::needed(&job.lab(), shown, &page.case)?;
+                    shown.inquiry.needed_load.clone_from(&needed_load);
+                }
+                _ => {}
             }
             saver.follow(&mut event)
         })?;
 
-        let mut run = self.result(stage, &last.report, &search.summary());
-        if stage.purpose == Purpose::Partitions {
-            run.outcome.under_partitions = Some(run.outcome.evidence.clone());
-        }
+        let mut run = self.result(&last.report, &search.summary());
+        run.outcome.needed_load = needed_load;
         run.failure = saver.failure;
-        self.finish(job, &last.report, &saver.dir, &mut run)?;
+        self.finish(&job, &last.report, &saver.dir, &mut run)?;
+        match official {
+            Some(official) => {
+                run.outcome.under_partitions =
+                    stage.is_on_page.then(|| run.outcome.evidence.clone());
+                self.set_figures(&mut run, &official.report);
+            }
+            // Programs expect a number for each target.
+            None if self.args.options.output.json && !self.has_targets(&last.report) => {
+                let job = self.job(page)?;
+                let official = job.run_seed(self.first, Detail::Checks)?;
+                if !job.is_interrupted() {
+                    self.set_figures(&mut run, &official.trial);
+                }
+            }
+            None => {}
+        }
         Ok(run)
     }
 
-    /// Lets the stored run of a job name the command that repeats it.
-    fn name_challenge(&self, job: &Job<'_>, purpose: Purpose, seed: u64) {
+    /// Lets the stored run of a job name the command that repeats it. An extra run is repeated by its schedule.
+    fn name_challenge(&self, job: &Job<'_>, seed: u64, is_extra: bool) {
         job.challenge.get_or_init(|| ChallengeSeed {
             name: self.challenge.name.to_owned(),
             seed,
             no_short_run: job.case.is_virtual() && (self.args.no_short_run || seed != self.first),
-            is_extra: !matches!(
-                purpose,
-                Purpose::Short | Purpose::Official | Purpose::Partitions
-            ),
+            is_extra,
         });
     }
 
@@ -113,54 +199,20 @@ impl Series<'_> {
         Ok(())
     }
 
-    /// Adds the figures of an official run for `--json`, because programs expect a number for each target.
-    pub(super) fn measured(&self, mut failed: ChallengeRun) -> io::Result<ChallengeRun> {
-        if self.args.options.output.json && !self.has_targets(Purpose::Short) {
-            let job = self.silent_job(self.official_case().clone())?;
-            let trial = job.run_seed(self.first)?.trial;
-            if job.is_interrupted() {
-                return Ok(failed);
-            }
-            let targets = self.challenge.targets.iter();
-            failed.outcome.targets = targets.map(|target| target.result(&trial)).collect();
-            failed.outcome.messages_per_operation = messages_per_operation(&trial.run);
-        }
-        Ok(failed)
+    fn set_figures(&self, run: &mut ChallengeRun, official: &Trial) {
+        let targets = self.challenge.targets.iter();
+        run.outcome.targets = targets.map(|target| target.result(official)).collect();
+        run.outcome.messages_per_operation = messages_per_operation(&official.run);
     }
 
-    /// Notes the failure of a run with a fault that the page of the challenge does not name.
-    pub(super) fn add_caveat(&self, passed: &mut Passed<'_>, stage: &Stage, failed: &Report) {
-        let Some(reason) = failed.decisive_reason() else {
-            return;
-        };
-        let headline = format!("{}, {}", stage.name, reason.headline());
-        let text = format!("{headline}. To see that run:");
-
-        let command = self.test_command(&failed.case.shareable(), failed.seed);
-        let results = &mut passed.report.results;
-        results.warnings.push(format!("{text} {command}"));
-        results.commands.push(command);
-
-        let warning = Blocks::command(text, self.test_command(&failed.case, failed.seed));
-        passed.run.outcome.warnings.push(warning.to_string());
-        passed.run.warnings.push(warning);
-        passed.run.outcome.caveat = Some(headline);
-    }
-
-    fn test_command(&self, case: &Case, seed: u64) -> String {
-        let further = [self.args.options.kept.clone(), option("seed", seed)].concat();
-        shell_command(&[this_program(), case.arguments(self.workload, &further)].concat())
-    }
-
-    fn has_targets(&self, purpose: Purpose) -> bool {
+    /// Returns whether a run has figures for all targets. One second is too short for those of 3d and 3e.
+    fn has_targets(&self, trial: &Trial) -> bool {
         let mut targets = self.challenge.targets.iter();
-        // One second is too short for the targets of 3d and 3e.
-        purpose == Purpose::Official
-            || purpose == Purpose::Short && targets.all(|target| target.is_replication)
+        trial.case.targets_of.is_some() || targets.all(|target| target.is_replication)
     }
 
     /// Returns the result of a stage, with the figures of this run. It lacks what only a stored run has.
-    pub(super) fn result(&self, stage: &Stage, report: &Report, summary: &Summary) -> ChallengeRun {
+    fn result(&self, report: &Report, summary: &Summary) -> ChallengeRun {
         let done = report.ending() == Ending::Valid;
         let verdict = match report.ending() {
             Ending::Broken => BROKEN.to_owned(),
@@ -174,7 +226,7 @@ impl Series<'_> {
         }
         let errors = without_backtraces(&report.run.node_errors.to_string());
         let targets = self.challenge.targets.iter().map(|target| {
-            if self.has_targets(stage.purpose) {
+            if self.has_targets(report) {
                 target.result(report)
             } else {
                 target.with_figure(None)

@@ -4,10 +4,10 @@
 
 mod conclusion;
 mod fixed;
+mod load;
 mod outcome;
 mod seeds;
 mod series;
-mod short_run;
 mod stages;
 mod table;
 mod targets;
@@ -43,11 +43,13 @@ use crate::command::terminal::shell::{shell_command, this_program};
 use crate::command::test::{fit, ignored_variables, signals};
 use crate::drivers::process::Launch;
 use crate::drivers::terminal;
+use crate::drivers::virtual_processes::check_tracer;
 
 /// The options of `glomer challenge`.
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = AFTER_HELP, args_override_self = true)]
 #[command(mut_arg("clock", |clock| clock.default_value("virtual").help(CLOCK_HELP)))]
+#[command(mut_arg("traced", |traced| traced.default_value("true").long_help(TRACED_HELP)))]
 pub struct Args {
     /// Challenge to run, such as 3c, or `all`. Default: list the challenges
     #[arg(value_name = "CHALLENGE", value_parser = PossibleValuesParser::new(names()))]
@@ -65,7 +67,7 @@ pub struct Args {
     /// Number of runs, each with a higher seed. Stops at the first run that fails
     ///
     /// Default: 1 in real time or with --seed. Otherwise, the default is 20; if the runs have many messages, there
-    /// are fewer, or the later ones last one second. 3d then runs again under partitions, with the same limit.
+    /// are fewer. 3d then runs again under partitions, with the same limit.
     #[arg(long, alias = "test-count", value_name = "NUM", value_parser = positive::<u64>)]
     runs: Option<u64>,
 
@@ -112,6 +114,10 @@ impl Args {
 
 const CLOCK_HELP: &str =
     "Real or virtual time. If this machine cannot trace the program, the default is real time";
+
+const TRACED_HELP: &str = "\
+    Make a Glomer node's system clock and random numbers deterministic, in virtual time\n\n\
+    A challenge does that wherever the tracer works, unless a handler sleeps.";
 
 const AFTER_HELP: &str = "\
     Without --bin, --package and --example, the command uses the program of the workspace member \
@@ -205,7 +211,7 @@ fn command_line(name: &str, case: &Case, further: &[String]) -> String {
         program: case.program.clone(),
         topology: case.topology,
         clock: (!case.is_virtual()).then_some(ClockKind::Real),
-        traced: case.traced,
+        traced: case.traced.filter(|traced| !traced),
         init_timeout: case.init_timeout,
         ..Case::default()
     };
@@ -338,6 +344,10 @@ impl Challenge {
             |given: &Case| Series::new(self, args, given, workload, &launch, interrupt)?.run();
 
         let mut given = args.given(self, located.program.clone());
+        // The tracer gives each node virtual time for the system's clock, and seeds its hash maps.
+        if given.is_virtual() && check_tracer("a challenge").is_ok() {
+            given.traced.get_or_insert(true);
+        }
         match run(&given) {
             Err(error)
                 if lacks_tracer(&error)

@@ -39,12 +39,12 @@ pub(super) struct ChallengeResult {
     /// Number of runs. These results are those of the last one if it failed, and else those of the first.
     #[serde(default = "one")]
     pub(super) runs: u64,
-    /// Number of further seeds that passed a run of one second.
-    #[serde(default)]
-    pub(super) short_runs: u64,
     /// The reasons why the run is not valid.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) why: Vec<String>,
+    /// The settings that the failure needs beyond those on the page of the challenge.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) needed_load: Vec<String>,
     /// The errors that nodes reported.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) errors: Vec<String>,
@@ -71,13 +71,6 @@ fn one() -> u64 {
 }
 
 impl ChallengeRun {
-    /// Returns a later run that has failed, with the figures of this official one.
-    pub(super) fn overruled_by(self, mut later: ChallengeRun) -> ChallengeRun {
-        later.outcome.targets = self.outcome.targets;
-        later.outcome.messages_per_operation = self.outcome.messages_per_operation;
-        later
-    }
-
     /// Adds the runs under partitions, which have passed. The figures stay those of the official run.
     pub(super) fn add_partitions(&mut self, summary: &Summary, first: &Report) {
         let marked = |text: String| format!("under partitions, {text}");
@@ -143,12 +136,7 @@ impl ChallengeResult {
             self.passed()
                 .map(|passed| format!("  {}", capital(&passed))),
         );
-        let length = if self.short_runs > 0 {
-            "Of the official length, "
-        } else {
-            ""
-        };
-        lines.extend(self.done.then(|| format!("  {length}{}", self.evidence)));
+        lines.extend(self.done.then(|| format!("  {}", self.evidence)));
         // If missed targets are the failure, *Why* has them.
         let targets = self.targets.iter();
         let targets = targets.filter(|target| target.met || !self.only_misses_targets());
@@ -191,14 +179,9 @@ impl ChallengeResult {
 
     /// Says how many runs passed, if there were several.
     fn passed(&self) -> Option<String> {
-        let runs = self.runs + self.short_runs;
+        let runs = self.runs;
         (runs > 1).then(|| {
-            if self.done && self.short_runs > 0 {
-                format!(
-                    "all {runs} runs passed, each with another seed; {} lasted one second",
-                    self.short_runs
-                )
-            } else if self.done {
+            if self.done {
                 format!("all {runs} runs passed, each with another seed")
             } else if self.verdict == BROKEN {
                 format!("{} runs passed before it", runs - 1)

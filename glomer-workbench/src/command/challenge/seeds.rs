@@ -1,4 +1,4 @@
-//! Chooses seeds, so that the first runs of a challenge include one that ends under a partition.
+//! Chooses seeds whose runs end under a partition.
 //!
 //! Only such a run exposes a node that repairs its state only when new requests arrive.
 
@@ -15,7 +15,7 @@ const SHORTEST: Duration = Duration::from_secs(2);
 const TRIES: u64 = 1_000;
 
 /// Returns whether the nodes of this seed are split when the clients stop.
-pub(super) fn ends_split(plan: &Plan, seed: u64) -> bool {
+fn ends_split(plan: &Plan, seed: u64) -> bool {
     let faults = Engine::planned_strikes(Plan {
         seed,
         ..plan.clone()

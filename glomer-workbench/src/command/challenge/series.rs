@@ -1,23 +1,23 @@
-//! Runs the [stages](super::stages) of a challenge until one fails, and stores one run: the failed one, or else the
-//! first official one.
+//! Runs the [stages](super::stages) of a challenge until one fails.
 
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
-use std::thread;
-use std::time::Duration;
 
 use glomer_engine::faults::plan::Plan;
+use glomer_engine::internal::engine::problem::ProblemKind;
 use glomer_engine::internal::{AnyWorkload, Experiment};
 use glomer_test::internal::case::Case;
-use glomer_test::internal::inquiry::{self, Detail, Inquiry};
+use glomer_test::internal::inquiry::Detail;
+use glomer_test::internal::judge::Trial;
 use glomer_test::internal::report::Report;
 use glomer_test::internal::report::summary::Summary;
+use glomer_test::internal::search::{Event, Threads};
 
 use super::Args;
 use super::outcome::ChallengeRun;
-use super::seeds::{ends_split, next_split};
-use super::stages::{BUDGET, MAX_CATCH_UP, Purpose, Stage, operations};
+use super::seeds::next_split;
+use super::stages::{Habit, Stage};
 use super::table::Challenge;
 use crate::command::options::Output;
 use crate::command::terminal::layout::fitted;
@@ -37,36 +37,28 @@ pub(super) struct Series<'a> {
     pub(super) progress: Progress,
     /// The seed of the first official run.
     pub(super) first: u64,
-    stages: Vec<Stage>,
+    /// The program, and the settings that the user chose.
+    given: &'a Case,
     launch: &'a Launch,
     clock: Arc<DetectedClock>,
     interrupt: &'a Arc<AtomicBool>,
 }
 
 /// The runs of a stage.
-#[derive(Default)]
-struct StageRuns {
-    /// The runs that did not fail.
-    summary: Summary,
-    /// The first of these.
-    first: Option<Report>,
-    failed: Option<Inquiry>,
-}
-
-/// A challenge whose official runs have passed.
-pub(super) struct Passed<'a> {
+pub(super) struct StageRuns<'a> {
+    pub(super) stage: &'a Stage,
     pub(super) job: Job<'a>,
-    /// The first official run, which has the figures of the challenge.
+    /// The runs before one that ended the stage.
+    pub(super) summary: Summary,
+    /// The run that ended the stage, or else the first one.
     pub(super) report: Report,
-    pub(super) run: ChallengeRun,
 }
 
 impl<'a> Series<'a> {
-    /// `given` has the program, and the settings that the user chose.
     pub(super) fn new(
         challenge: &'a Challenge,
         args: &'a Args,
-        given: &Case,
+        given: &'a Case,
         workload: &'a AnyWorkload,
         launch: &'a Launch,
         interrupt: &'a Arc<AtomicBool>,
@@ -78,7 +70,7 @@ impl<'a> Series<'a> {
             workload,
             progress: Progress::new(args.is_quiet()),
             first: args.seed.unwrap_or_else(|| next_split(&plan, any_seed())),
-            stages: challenge.stages(args, given),
+            given,
             launch,
             clock: Arc::default(),
             interrupt,
@@ -91,239 +83,155 @@ impl<'a> Series<'a> {
             "{name}: {about}, with seed {}",
             self.first
         )));
+        self.run_stages(self.given)
+    }
 
-        let mut spent = Duration::ZERO;
-        let mut passed: Option<Passed<'_>> = None;
-        for stage in &self.stages {
-            let has_threads = passed
-                .as_ref()
-                .is_some_and(|passed| !passed.report.run.stderr.ids.is_empty());
-            let first_index = match &passed {
-                Some(passed) if stage.purpose == Purpose::FurtherSeeds => passed.run.outcome.runs,
-                _ => 0,
-            };
-            if stage.purpose == Purpose::Threads && !has_threads || first_index >= *stage.runs.end()
+    fn run_stages(&self, given: &Case) -> io::Result<ChallengeRun> {
+        let name = self.challenge.name;
+        let stages = self.challenge.stages(self.args, given);
+        let mut passed: Vec<StageRuns<'_>> = Vec::new();
+        for stage in &stages {
+            let official = passed.iter().find(|runs| runs.stage.is_on_page);
+            if let (Some(habit), Some(official)) = (stage.needs, official)
+                && !self.has(habit, &official.report)
             {
                 continue;
             }
-            if passed.is_some() {
+            if official.is_some() {
                 self.progress
                     .print(&format!("{name}: further runs {}", stage.name));
             }
 
-            let job = self.job_of(stage)?;
-            let StageRuns {
-                summary,
-                first,
-                failed,
-            } = self.run_stage(stage, &job, first_index, &mut spent)?;
-            match (stage.purpose, failed, &mut passed) {
-                (Purpose::Short, Some(short), _) => {
-                    if let Some((job, failed)) = self.confirm(job, short)? {
-                        return self.measured(self.fail(stage, &job, failed, summary)?);
-                    }
-                }
-                (_, _, Some(passed)) if job.is_interrupted() => {
-                    passed.run.interrupt();
-                    break;
-                }
-                (Purpose::Fault, Some(failed), Some(passed)) => {
-                    self.add_caveat(passed, stage, &Report::new(failed))
-                }
-                (_, Some(failed), passed) => {
-                    let failed = self.fail(stage, &job, failed, summary)?;
-                    return Ok(match passed.take() {
-                        Some(passed) => passed.run.overruled_by(failed),
-                        None => failed,
-                    });
-                }
-                (Purpose::Official, None, _) => {
-                    let report = first.expect("each stage has a run");
-                    let run = self.result(stage, &report, &summary);
-                    passed = Some(Passed { job, report, run });
-                }
-                (Purpose::Partitions, None, Some(passed)) => {
-                    passed
-                        .run
-                        .add_partitions(&summary, &first.expect("each stage has a run"));
-                }
-                (Purpose::FurtherSeeds, None, Some(passed)) => {
-                    passed.run.outcome.short_runs = summary.total()
-                }
-                (_, None, _) => {}
+            let runs = self.run_stage(stage)?;
+            let has_failed = (stage.fails)(&runs.report);
+            if runs.job.is_interrupted() && official.is_some() {
+                return self.pass(passed);
             }
-        }
-        self.pass(passed.expect("each challenge has an official stage"))
-    }
-
-    /// Runs the seeds of a stage from this index on, until one fails or there are enough. Adds their work to `spent`.
-    fn run_stage(
-        &self,
-        stage: &Stage,
-        job: &Job<'_>,
-        first_index: u64,
-        spent: &mut Duration,
-    ) -> io::Result<StageRuns> {
-        let plan = fit::checked_plan(&job.case, self.workload, None)?;
-        let spent_before = *spent;
-        let mut runs = StageRuns::default();
-        let mut index = first_index;
-        // The first run has the machine and the progress line to itself.
-        let mut end = index + 1;
-        while index < end {
-            let batch = index..end.min(index + self.threads(job));
-            let seeds: Vec<u64> = batch.map(|index| self.seed(stage, &plan, index)).collect();
-            for inquiry in self.run_at_once(stage, job, &seeds) {
-                let inquiry = inquiry?;
-                *spent += job.lab().cost(&inquiry.trial);
-                index += 1;
-                // No challenge is done by a run whose loop was delayed.
-                let is_delayed = inquiry.trial.run.epilogue.shortcuts.delayed_idle_loops;
-                if (stage.fails)(&inquiry.trial) || is_delayed {
-                    runs.failed = Some(inquiry);
-                    return Ok(runs);
-                }
-                // Further runs would reach the same limit.
-                if inquiry.trial.run.problem.is_some() {
-                    return Ok(runs);
-                }
-                let report = Report::new(inquiry);
-                runs.summary.add(&report);
-                runs.first.get_or_insert(report);
-
-                let mean = (*spent - spent_before).div_f64((index - first_index) as f64);
-                let affordable = BUDGET
-                    .mul_f64(stage.share)
-                    .saturating_sub(*spent)
-                    .div_duration_f64(mean);
-                end = (index + affordable as u64).clamp(*stage.runs.start(), *stage.runs.end());
-                if index >= end {
-                    break;
-                }
+            if self.needs_real_clock(&runs.report) {
+                return self.run_stages(&Case {
+                    traced: Some(false),
+                    ..given.clone()
+                });
             }
-            if job.is_interrupted() && stage.purpose == Purpose::Official && index < end {
+            if has_failed {
+                return self.fail(runs, official, &stages);
+            }
+            if runs.job.is_interrupted() {
                 return Err(io::Error::other("the challenge was interrupted"));
             }
-            if job.is_interrupted() {
-                break;
-            }
-            job.progress.set_activity(format!("{index} runs"));
+            passed.push(runs);
         }
-        job.progress.clear();
-        Ok(runs)
+        self.pass(passed)
     }
 
-    /// Runs each seed on a thread of its own, and returns the runs in their order.
-    fn run_at_once(&self, stage: &Stage, job: &Job<'_>, seeds: &[u64]) -> Vec<io::Result<Inquiry>> {
-        let run = |thread: usize, seed: u64| {
-            let (case, plan) = job.input(seed).map_err(io::Error::other)?;
-            // Any other run gets a page only if it fails, and is then repeated, unless it is in real time.
-            let gets_page = stage.purpose == Purpose::Official && seed == self.first
-                || !self.official_case().is_virtual();
-            let detail = if gets_page {
-                Detail::States
-            } else {
-                Detail::Checks
-            };
-            if stage.purpose == Purpose::Short {
-                let purpose = inquiry::Purpose::Seed(thread, Detail::States);
-                return job.lab().run(case, plan, purpose).map(Inquiry::new);
-            }
-            job.lab()
-                .run_seed((case, plan), thread, detail, &|event| job.show(&event))
-        };
-        if let [seed] = seeds
-            && !job.is_parallel(*seed)
-        {
-            return vec![run(0, *seed)];
-        }
-        thread::scope(|scope| {
-            let threads = seeds.iter().enumerate();
-            let threads: Vec<_> = threads
-                .map(|(thread, seed)| scope.spawn(move || run(thread, *seed)))
-                .collect();
-            let ended = threads.into_iter().map(|thread| thread.join());
-            ended
-                .map(|run| run.unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
-                .collect()
-        })
-    }
-
-    /// Returns the number of parallel runs.
-    fn threads(&self, job: &Job<'_>) -> u64 {
-        job.followed_seed.map_or(1, |_| job.output.threads() as u64)
-    }
-
-    /// Returns the seed of the run with this index. As the value of `--seed`, it gives the same run first.
-    fn seed(&self, stage: &Stage, plan: &Plan, index: u64) -> u64 {
-        let after = |seed: u64| next_split(plan, seed.wrapping_add(1));
-        match stage.purpose {
-            Purpose::Partitions | Purpose::Fault if stage.case.nemesis_interval.is_none() => {
-                (0..index).fold(next_split(plan, self.first), |seed, _| after(seed))
-            }
-            Purpose::Official if index > 0 && !ends_split(plan, self.first) => {
-                after(self.first).wrapping_add(index - 1)
-            }
-            _ => self.first.wrapping_add(index),
-        }
-    }
-
-    pub(super) fn official_case(&self) -> &Case {
-        let official = self
-            .stages
-            .iter()
-            .find(|stage| stage.purpose == Purpose::Official);
-        &official.expect("each challenge has an official stage").case
-    }
-
-    fn job_of(&self, stage: &Stage) -> io::Result<Job<'a>> {
-        let mut job = match stage.purpose {
-            Purpose::Official | Purpose::Partitions => self.job(stage.case.clone())?,
-            _ => self.silent_job(stage.case.clone())?,
-        };
+    /// Runs the seeds of a stage, until one ends it or there are enough.
+    fn run_stage<'s>(&'s self, stage: &'s Stage) -> io::Result<StageRuns<'s>> {
+        let mut job = self.job(stage)?;
+        let plan = fit::checked_plan(&job.case, self.workload, None)?;
+        let seed = |index: u64| self.seed(stage, &plan, index);
         // The logs of parallel runs would mix.
         let output = &job.output;
         let shows_logs = output.log_stderr || output.log_net_send || output.log_net_recv;
         if job.case.is_virtual() && (!shows_logs || output.jobs.is_some()) {
-            let plan = job.case.unchecked_plan(self.workload, self.first);
-            job.followed_seed = Some(self.seed(stage, &plan, 0));
+            job.followed_seed = Some(seed(0));
         }
-        // A correct node may hold a thread for each operation, so no run has more of them than an official one.
-        if stage.purpose == Purpose::Threads {
-            job.experiment.max_operations = Some(operations(self.official_case()) as u64);
-            job.experiment.max_catch_up = Some(MAX_CATCH_UP);
+
+        // A run in virtual time gets its states from a repetition, if it fails. The first official one gets a page anyway.
+        let detail = |is_stored: bool| {
+            if is_stored || !self.given.is_virtual() {
+                Detail::States
+            } else {
+                Detail::Checks
+            }
+        };
+        // The first run has the machine and the progress line to itself, and shows what the others will cost.
+        let mut report = Report::new(job.run_seed(seed(0), detail(stage.is_on_page))?);
+        let mut summary = Summary::default();
+        if !stage.ends_with(&report) {
+            summary.add(&report);
+            let runs = stage.affordable_runs(job.lab().cost(&report));
+            let ends_with = |trial: &Trial| stage.ends_with(trial);
+            let mut search = job.search(summary, true);
+            search.ends_with = &ends_with;
+            search.detail = detail(false);
+            search.is_ordered = true;
+            if job.followed_seed.is_some() {
+                search.threads = Threads::New(job.output.threads());
+            }
+
+            let last = search.find(1..runs, &|index| job.input(seed(index)), &mut |event| {
+                if let Event::Investigated(run) = &event {
+                    job.progress.set_activity(format!("{} runs", run.index + 1));
+                }
+                job.show(&event)
+            })?;
+            job.progress.clear();
+            summary = search.summary().clone();
+            if let Some((_, last)) = last {
+                report = Report::new(last);
+            }
         }
-        Ok(job)
+        Ok(StageRuns {
+            stage,
+            job,
+            summary,
+            report,
+        })
     }
 
-    fn job(&self, case: Case) -> io::Result<Job<'a>> {
+    /// Returns the seed of the run with this index. As the value of `--seed`, it gives the same run first.
+    fn seed(&self, stage: &Stage, plan: &Plan, index: u64) -> u64 {
+        if !stage.ends_split {
+            return self.first.wrapping_add(index);
+        }
+        let after = |seed: u64| next_split(plan, seed.wrapping_add(1));
+        (0..index).fold(next_split(plan, self.first), |seed, _| after(seed))
+    }
+
+    fn has(&self, habit: Habit, trial: &Trial) -> bool {
+        match habit {
+            // The thread of a node with the clock protocol is only its watchdog.
+            Habit::Threads => self.clock.takes_long() && !trial.run.stderr.ids.is_empty(),
+            Habit::Talk => trial.run.impact.nodes_talked,
+        }
+    }
+
+    /// Returns whether a node with the clock protocol did not end a turn under the tracer, which the user did not ask for.
+    /// A handler that sleeps needs the real clock, and so does the watchdog that names a handler with an endless loop.
+    fn needs_real_clock(&self, trial: &Trial) -> bool {
+        let problem = trial.run.problem.as_ref();
+        problem.is_some_and(|problem| matches!(problem.kind, ProblemKind::Hangs { .. }))
+            && trial.case.traced == Some(true)
+            && self.args.options.time.traced.is_none()
+            && !self.clock.takes_long()
+    }
+
+    /// Returns the job of a stage. Unless the page has the stage, its messages appear only if its run is reported.
+    pub(super) fn job(&self, stage: &Stage) -> io::Result<Job<'a>> {
         let output = Output {
             quiet: self.args.is_quiet(),
             ..self.args.options.output.clone()
         };
+        let progress = self.progress.for_part_of_challenge();
+        if !stage.is_on_page {
+            progress.hold();
+        }
         Ok(Job {
             logs: Logs::temporary()?,
             experiment: Experiment {
                 delays_idle_loops: true,
-                ..Experiment::default()
+                ..stage.experiment.clone()
             },
             kept_options: self.args.options.kept.clone(),
-            progress: self.progress.for_part_of_challenge(),
+            progress,
             clock: Arc::clone(&self.clock),
             interrupt: Arc::clone(self.interrupt),
             ..Job::new(
                 self.workload.clone(),
-                case,
+                stage.case.clone(),
                 NodeKind::Processes(self.launch),
                 output,
             )
         })
-    }
-
-    /// Returns a job whose messages appear only if its run is reported.
-    pub(super) fn silent_job(&self, case: Case) -> io::Result<Job<'a>> {
-        let job = self.job(case)?;
-        job.progress.hold();
-        Ok(job)
     }
 }

@@ -1,6 +1,7 @@
-//! The stages of a challenge. Each is a row with a case, a bound on its runs, and what a failure means.
+//! The stages of a challenge. Each is a row with a case, and with the rule by which one of its runs fails the challenge.
 //!
-//! All stages share one [`BUDGET`]. It counts work instead of time, so that a seed has the same runs on each machine.
+//! Random runs find a bug by luck. So the further stages aim at the worst cases that the page of a challenge allows.
+//! What they find and do not fail for is a caveat, unless a slow node can have it.
 
 use std::ops::RangeInclusive;
 use std::sync::Arc;
@@ -9,30 +10,31 @@ use std::time::Duration;
 use glomer_checkers_core::edn::Edn;
 use glomer_engine::faults::schedule::{Planned, Schedule};
 use glomer_engine::faults::{Partition, TailLatency};
-use glomer_engine::internal::engine::problem::Problem;
-use glomer_engine::workloads::{GCounter, Workload};
+use glomer_engine::internal::Experiment;
+use glomer_engine::internal::engine::problem::{Problem, ProblemKind};
+use glomer_engine::workloads::{GCounter, TxnRwRegister, UniqueIds, Workload};
 use glomer_test::internal::case::rules::Role;
-use glomer_test::internal::case::{Case, ClockKind, Concurrency, numbered_nodes};
+use glomer_test::internal::case::{
+    Case, ClockKind, Concurrency, DeliveryOrder, LatencyDist, numbered_nodes,
+};
 use glomer_test::internal::judge::{Diagnosis, Ending, Trial};
 
 use super::Args;
-use super::short_run::is_rejected;
 use super::table::{Challenge, Sequel};
-
-/// The work of all stages, in the unit of `Lab::cost`. Nodes in Node.js take over twice as long for it.
-pub(super) const BUDGET: Duration = Duration::from_secs(6);
 
 /// Maximum number of seeds in virtual time, unless the user gives a number.
 const RUNS: u64 = 20;
+
+/// The work that a stage with faults may spend on random runs, in the unit of `Lab::cost`. It is no time, so that a
+/// seed has the same runs on each machine. Without faults, runs differ little, and a stage gets half.
+const BUDGET: Duration = Duration::from_secs(4);
 
 /// The duration of the load in a short run.
 const SHORT: Duration = Duration::from_secs(1);
 /// Minimum rate of a short run.
 const MIN_RATE: f64 = 100.0;
-/// An official run with no more operations than this costs about as much as a short one.
-const FEW_OPERATIONS: f64 = 200.0;
 
-/// With this fault interval, a fault hardly ever ends before a short run does.
+/// With this fault interval, a fault hardly ever ends before a run does.
 const LASTING_FAULT: Duration = Duration::from_secs(1_000);
 
 /// Number of operations of all runs in real time together, and the maximum number of these runs. On two busy cores, each
@@ -42,54 +44,81 @@ const MAX_RACES: f64 = 10.0;
 
 /// A correct node may need minutes to catch up with the load of a run in real time. So that run ends once the reads
 /// have kept growing for this time. It waits longer only for nodes that have stalled, and so have probably lost a write.
-pub(super) const MAX_CATCH_UP: Duration = Duration::from_secs(3);
+const MAX_CATCH_UP: Duration = Duration::from_secs(3);
 
-/// Number of additions by which the other nodes lag in the run that looks for a stale read.
+/// Number of runs on few keys. One of them finds a commit key by key in nine of ten tries.
+const CONTENDED_RUNS: u64 = 3;
+
+/// Number of additions by which the other nodes lag in the run with stale reads.
 const LAG: u32 = 20;
 
 pub(super) struct Stage {
     /// How its runs differ from the official ones: `with many clients`.
     pub(super) name: &'static str,
-    pub(super) purpose: Purpose,
     pub(super) case: Case,
+    /// Returns whether a run fails the challenge.
+    pub(super) fails: fn(&Trial) -> bool,
+    /// Whether the page of the challenge asks for these runs. The result has their evidence and all their warnings, and
+    /// the first such stage has the figures.
+    pub(super) is_on_page: bool,
     /// The stage has at least the first number of runs, whatever they cost.
     pub(super) runs: RangeInclusive<u64>,
-    /// Further runs begin only while all stages so far stay within this share of the budget.
-    pub(super) share: f64,
-    /// Returns whether a run ends the stage as its failure.
-    pub(super) fails: fn(&Trial) -> bool,
+    /// Whether the stage takes only seeds whose last partition lasts until the clients stop.
+    pub(super) ends_split: bool,
+    /// What the first official run must have shown for the stage to be of use.
+    pub(super) needs: Option<Habit>,
+    pub(super) experiment: Experiment,
 }
 
-/// What a stage is for, and so what its failure means.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Purpose {
-    /// Finds most bugs sooner. Its failure counts once it is [confirmed](super::short_run).
-    Short,
-    /// Has the options and the targets on the page of the challenge.
-    Official,
-    /// Has the same options with partitions, which the page requires, and no targets.
-    Partitions,
-    /// Tries the seeds for which the official stage had no budget.
-    FurtherSeeds,
-    /// Has another load. Its failure fails the challenge.
-    Load,
-    /// The same in real time, for nodes with threads. The tracer switches threads only at system calls, so it misses
-    /// the races in between.
+/// Something that only some nodes do.
+#[derive(Clone, Copy)]
+pub(super) enum Habit {
     Threads,
-    /// Has a fault that the page does not name. Its failure is a caveat.
-    Fault,
+    /// They send each other messages, so that a partition can affect them.
+    Talk,
 }
 
 impl Stage {
-    fn once(name: &'static str, purpose: Purpose, case: Case, fails: fn(&Trial) -> bool) -> Stage {
+    fn once(name: &'static str, case: Case, fails: fn(&Trial) -> bool) -> Stage {
         Stage {
             name,
-            purpose,
             case,
-            runs: 1..=1,
-            share: 1.0,
             fails,
+            is_on_page: false,
+            runs: 1..=1,
+            ends_split: false,
+            needs: None,
+            experiment: Experiment::default(),
         }
+    }
+
+    fn with_partitions(name: &'static str, base: Case, fails: fn(&Trial) -> bool) -> Stage {
+        let case = Case {
+            nemesis: Some(Partition.into()),
+            ..base
+        };
+        Stage {
+            ends_split: true,
+            needs: Some(Habit::Talk),
+            ..Stage::once(name, case, fails)
+        }
+    }
+
+    /// Returns the number of runs, if each has this cost.
+    pub(super) fn affordable_runs(&self, cost: Duration) -> u64 {
+        let budget = if self.case.nemesis.is_some() {
+            BUDGET
+        } else {
+            BUDGET / 2
+        };
+        (budget.div_duration_f64(cost) as u64).clamp(*self.runs.start(), *self.runs.end())
+    }
+
+    /// Returns whether a run is the last one of the stage. A further stage ends with whatever it finds, and with requests
+    /// that timed out, because each of its other runs would wait as long.
+    pub(super) fn ends_with(&self, trial: &Trial) -> bool {
+        let has_finding = trial.beyond_slowness().next().is_some();
+        trial.ending() != Ending::Valid || !self.is_on_page && (has_finding || trial.has_timeouts())
     }
 }
 
@@ -101,81 +130,91 @@ impl Challenge {
         let mut official = base.clone();
         official.rules.requires_replication =
             self.targets.iter().any(|target| target.is_replication);
-        let is_virtual = base.is_virtual();
-        let has_faults = base.nemesis.is_some();
-
         let runs = match args.runs {
             Some(runs) => runs..=runs,
-            None if is_virtual && args.seed.is_none() => 1..=RUNS,
+            None if base.is_virtual() && args.seed.is_none() => 1..=RUNS,
             None => 1..=1,
-        };
-        // Without faults, runs differ too little to be worth the whole budget.
-        let has_further_seeds =
-            has_faults && runs.start() < runs.end() && operations(&base) > FEW_OPERATIONS;
-        let share = match (has_faults, has_further_seeds) {
-            (true, false) => 1.0,
-            _ => 1.0 / 3.0,
         };
 
         let mut stages = Vec::new();
-        if is_virtual && !args.no_short_run {
-            stages.push(Stage::once(
-                "of one second",
-                Purpose::Short,
-                shortened(&official),
-                is_not_valid,
-            ));
+        if base.is_virtual() && !args.no_short_run {
+            let case = Case {
+                // An official run has a second client at each node only with some seeds.
+                concurrency: official.concurrency.or(Some(Concurrency::PerNode(2))),
+                ..shortened(&official)
+            };
+            stages.push(Stage::once("of one second", case, has_failure));
         }
+        official.targets_of = (!self.targets.is_empty()).then(|| self.name.to_owned());
         stages.push(Stage {
-            name: "with the official options",
-            purpose: Purpose::Official,
-            case: Case {
-                targets_of: (!self.targets.is_empty()).then(|| self.name.to_owned()),
-                ..official.clone()
-            },
+            is_on_page: true,
             runs: runs.clone(),
-            share,
-            fails: is_not_valid,
+            ..Stage::once("with the official options", official, is_not_valid)
         });
         if self.sequel == Some(Sequel::Partitions) {
             stages.push(Stage {
+                is_on_page: true,
                 runs,
-                ..Stage::once(
-                    "under partitions",
-                    Purpose::Partitions,
-                    partitioned(&base),
-                    is_not_valid,
-                )
+                ..Stage::with_partitions("under partitions", base.clone(), is_not_valid)
             });
         }
-        if self.workload == GCounter::NAME && is_virtual {
-            let case = adding_at_one_node(with_late_reads(&base));
-            stages.push(Stage::once(
-                "with additions at one node",
-                Purpose::Load,
-                case,
-                is_wrong_in_any_length,
+
+        stages.extend(self.stages_with_other_faults(&base));
+        stages.extend(self.stages_with_more_load(&base));
+        stages
+    }
+
+    /// Returns the further stages whose load is no heavier than that of the page.
+    fn stages_with_other_faults(&self, base: &Case) -> Vec<Stage> {
+        let mut stages = Vec::new();
+        let has_optional_partitions = self.sequel == Some(Sequel::OptionalPartitions);
+        if has_optional_partitions {
+            stages.push(Stage::with_partitions(
+                "under partitions",
+                base.clone(),
+                never,
             ));
         }
-        stages.extend(self.extra_stages(&base));
-        if has_further_seeds {
-            let case = with_late_reads(&official);
+        if !base.is_virtual() {
+            return stages;
+        }
+
+        if self.workload == GCounter::NAME {
+            let case = adding_at_one_node(shortened(base));
+            stages.push(Stage::once("with stale reads", case, is_wrong));
+        }
+        if self.has_faults() || has_optional_partitions {
+            let case = Case {
+                nemesis_interval: Some(LASTING_FAULT),
+                ..base.clone()
+            };
+            let fails = if has_optional_partitions {
+                never
+            } else {
+                is_wrong
+            };
+            stages.push(Stage::with_partitions(
+                "with one long partition",
+                case,
+                fails,
+            ));
+        }
+        // Partitions excuse each missing reply. Challenge 4 has other runs without them.
+        if self.sequel.is_none() && base.nemesis.is_some() {
+            let case = Case {
+                nemesis: None,
+                ..base.clone()
+            };
             stages.push(Stage {
-                runs: 1..=RUNS,
-                ..Stage::once(
-                    "of one second with other seeds",
-                    Purpose::FurtherSeeds,
-                    case,
-                    is_wrong_in_any_length,
-                )
+                needs: Some(Habit::Talk),
+                ..Stage::once("without partitions", case, is_wrong)
             });
         }
         stages
     }
 
-    /// Returns the stages with other options than the page has. None may blame a node for being slow.
-    fn extra_stages(&self, base: &Case) -> Vec<Stage> {
-        // With the official options, requests hardly ever overlap at a node.
+    /// Returns the stages in which requests overlap at a node. With the official options, they hardly ever do.
+    fn stages_with_more_load(&self, base: &Case) -> Vec<Stage> {
         let racing = Case {
             concurrency: Some(Concurrency::PerNode(4)),
             time_limit: Some(SHORT),
@@ -187,7 +226,60 @@ impl Challenge {
             recovery_time: None,
             ..base.clone()
         };
-        let in_real_time = Case {
+        let has_contention = self.sequel == Some(Sequel::Contention);
+
+        let mut stages = Vec::new();
+        if has_contention {
+            let case = racing.clone();
+            stages.push(Stage::once(
+                "with many clients",
+                case,
+                is_wrong_at_any_speed,
+            ));
+        }
+        if !base.is_virtual() {
+            return stages;
+        }
+
+        if self.workload == TxnRwRegister::NAME {
+            // Only the final values of keys show a dirty write, so keys must retire soon.
+            let case = Case {
+                concurrency: Some(Concurrency::PerNode(16)),
+                rate: Some(2_000.0),
+                latency: Some(Duration::from_millis(2)),
+                latency_dist: Some(LatencyDist::Exponential),
+                delivery: Some(DeliveryOrder::OnTime),
+                key_count: Some(2),
+                max_writes_per_key: Some(4),
+                ..racing.clone()
+            };
+            stages.push(Stage {
+                runs: CONTENDED_RUNS..=CONTENDED_RUNS,
+                ..Stage::once("with many clients on few keys", case, is_wrong_at_any_speed)
+            });
+        }
+        stages.push(self.in_real_time(base, &racing));
+        if has_contention {
+            // Late messages keep most clients waiting, so that few of them race. The page names no such fault.
+            let case = Case {
+                nemesis: Some(TailLatency.into()),
+                nemesis_interval: Some(LASTING_FAULT),
+                latency: Some(Duration::from_millis(1)),
+                time_limit: Some(3 * SHORT),
+                ..racing
+            };
+            stages.push(Stage::once(
+                "with many clients and late messages",
+                case,
+                never,
+            ));
+        }
+        stages
+    }
+
+    /// Returns the stage for threads. The tracer switches them only at system calls, so it misses the races in between.
+    fn in_real_time(&self, base: &Case, racing: &Case) -> Stage {
+        let case = Case {
             clock: Some(ClockKind::Real),
             traced: None,
             time_limit: Some(2 * SHORT),
@@ -196,118 +288,60 @@ impl Challenge {
             // not show a Go map without a lock.
             rate: Some(50_000.0),
             latency: None,
-            // Clients retry their final reads until the nodes agree, and a late value is no finding.
-            recovery_time: Some(Duration::ZERO),
-            require_progress: Some(false),
             ..racing.clone()
         };
-        // Late messages keep most clients waiting, so that few of them race. Real time has its own.
-        let with_late_messages = Case {
-            nemesis: Some(TailLatency.into()),
-            nemesis_interval: Some(LASTING_FAULT),
-            latency: Some(Duration::from_millis(1)),
-            time_limit: Some(3 * SHORT),
-            ..racing.clone()
-        };
-        // Partitions excuse each missing reply, so 3c and 6c also get a run without them.
-        let without_partitions = Case {
-            nemesis: None,
-            ..base.clone()
-        };
-
-        let has_contention = self.sequel == Some(Sequel::Contention);
-        let races = (RACING_OPERATIONS / operations(base)).clamp(1.0, MAX_RACES) as u64;
-        let rows = [
-            (
-                has_contention,
-                Stage::once(
-                    "with many clients",
-                    Purpose::Load,
-                    racing,
-                    is_unsafe_or_stuck,
-                ),
-            ),
-            (
-                base.is_virtual(),
-                Stage {
-                    runs: races..=races,
-                    ..Stage::once("in real time", Purpose::Threads, in_real_time, is_unsafe)
-                },
-            ),
-            (
-                has_contention && base.is_virtual(),
-                Stage::once(
-                    "with many clients and late messages",
-                    Purpose::Fault,
-                    with_late_messages,
-                    is_unsafe,
-                ),
-            ),
-            (
-                self.sequel == Some(Sequel::OptionalPartitions),
-                Stage::once(
-                    "under partitions",
-                    Purpose::Fault,
-                    partitioned(base),
-                    Trial::has_failed,
-                ),
-            ),
-            (
-                self.sequel.is_none() && base.nemesis.is_some() && base.is_virtual(),
-                Stage::once(
-                    "without partitions",
-                    Purpose::Load,
-                    without_partitions,
-                    Trial::has_failed,
-                ),
-            ),
-        ];
-        let rows = rows.into_iter();
-        rows.filter_map(|(applies, stage)| applies.then_some(stage))
-            .collect()
-    }
-}
-
-/// Returns the mean number of operations in a run.
-pub(super) fn operations(case: &Case) -> f64 {
-    case.rate.unwrap_or_default() * case.time_limit.unwrap_or_default().as_secs_f64()
-}
-
-fn shortened(official: &Case) -> Case {
-    Case {
-        time_limit: Some(SHORT),
-        rate: official.rate.map(|rate| rate.max(MIN_RATE)),
-        ..official.clone()
+        let operations =
+            base.rate.unwrap_or_default() * base.time_limit.unwrap_or_default().as_secs_f64();
+        let races = (RACING_OPERATIONS / operations).clamp(1.0, MAX_RACES) as u64;
+        // Without the tracer, nodes take turns but read the real clock, so no two of them ever read the same time.
+        let hides_equal_clocks = self.workload == UniqueIds::NAME && base.traced != Some(true);
+        Stage {
+            runs: races..=races,
+            needs: (!hides_equal_clocks).then_some(Habit::Threads),
+            experiment: Experiment {
+                // A correct node may hold a thread for each operation, so no run has more of them than an official one.
+                max_operations: Some(operations as u64),
+                max_catch_up: Some(MAX_CATCH_UP),
+                ..Experiment::default()
+            },
+            ..Stage::once("in real time", case, is_wrong_at_any_speed)
+        }
     }
 }
 
 /// Returns a short run whose final reads come as late as in an official one, so that no slow node is blamed.
-fn with_late_reads(official: &Case) -> Case {
-    let omitted = official
-        .time_limit
-        .unwrap_or_default()
-        .saturating_sub(SHORT);
+fn shortened(official: &Case) -> Case {
+    let omitted = official.time_limit.unwrap_or_default() - SHORT;
     Case {
+        time_limit: Some(SHORT),
+        rate: official.rate.map(|rate| rate.max(MIN_RATE)),
         recovery_time: official.recovery_time.map(|time| time + omitted),
-        ..shortened(official)
+        ..official.clone()
     }
 }
 
-/// Returns a run in which the other nodes have no reason to use `seq-kv` before their final reads, so that nearly any
-/// read of theirs is stale. Under random requests, only one run in two to six shows a stale read.
+/// Returns a run in which `seq-kv` is as stale as it may be, and the other nodes have no reason to use it between the
+/// additions and their final reads. Each node reads first, so that its later write of a constant changes nothing.
 fn adding_at_one_node(mut short: Case) -> Case {
+    let nodes = short.node_count.unwrap_or_default();
     let mut schedule = Schedule::default();
     schedule.workload = GCounter::NAME.to_owned();
-    schedule.nodes = numbered_nodes(0..short.node_count.unwrap_or_default());
-    schedule.concurrency = schedule.nodes.len();
-    schedule.time_limit = short.time_limit.unwrap_or_default();
-    schedule.operations.extend((0..LAG).map(|number| Planned {
-        thread: 0,
-        at: schedule.time_limit * number / LAG,
-        f: "add".to_owned(),
-        value: Edn::Int(1),
+    schedule.nodes = numbered_nodes(0..nodes);
+    schedule.concurrency = nodes;
+    schedule.time_limit = SHORT;
+    schedule.modes.has_stalest_reads = true;
+
+    let planned = |thread: usize, at: Duration, f: &str, value: Edn| Planned {
+        thread,
+        at,
+        f: f.to_owned(),
+        value,
         extra: Vec::new(),
-    }));
+    };
+    let reads = (0..nodes).map(|thread| planned(thread, Duration::ZERO, "read", Edn::Nil));
+    let additions =
+        (LAG..2 * LAG).map(|slot| planned(0, SHORT * slot / (2 * LAG), "add", Edn::Int(1)));
+    schedule.operations = reads.chain(additions).collect();
 
     short.rules.role = Role::Replay;
     Case {
@@ -317,37 +351,37 @@ fn adding_at_one_node(mut short: Case) -> Case {
     }
 }
 
-fn partitioned(base: &Case) -> Case {
-    Case {
-        nemesis: Some(Partition.into()),
-        ..base.clone()
-    }
+fn never(_: &Trial) -> bool {
+    false
 }
 
 fn is_not_valid(trial: &Trial) -> bool {
     trial.ending() != Ending::Valid
 }
 
-/// Returns whether nodes crashed or violated safety, which no load excuses.
-fn is_unsafe(trial: &Trial) -> bool {
-    match trial.diagnosis() {
-        Some(Diagnosis::Unsafe | Diagnosis::LostWrite) => true,
-        // Any other early end may only mean that the load exceeded a limit.
-        Some(Diagnosis::Error) => {
-            (trial.run.problem.as_ref()).is_none_or(Problem::has_ended_by_itself)
-        }
+/// Returns whether a run has failed, and not only because too little succeeded in it. No challenge is done by a run
+/// whose loop was delayed.
+fn has_failure(trial: &Trial) -> bool {
+    trial.failure().is_some() && trial.has_failed()
+        || trial.run.epilogue.shortcuts.delayed_idle_loops
+}
+
+/// Returns the same, unless the messages exceeded a limit of Glomer. In a harsher run, those of a correct node may.
+fn is_wrong(trial: &Trial) -> bool {
+    let is_of_messages = |problem: &Problem| {
+        problem.is_past_limit() && !matches!(problem.kind, ProblemKind::Hangs { .. })
+    };
+    has_failure(trial) && !trial.run.problem.as_ref().is_some_and(is_of_messages)
+}
+
+/// Returns the same, unless the nodes may only be too slow for the load.
+fn is_wrong_at_any_speed(trial: &Trial) -> bool {
+    let epilogue = &trial.run.epilogue;
+    let may_be_slow = match trial.diagnosis() {
+        Some(Diagnosis::Unserved | Diagnosis::Late) => true,
+        Some(Diagnosis::Stuck) if trial.case.is_virtual() => !epilogue.shortcuts.is_empty(),
+        Some(Diagnosis::Stuck) => epilogue.has_late_replies,
         _ => false,
-    }
-}
-
-/// Returns the same, or whether nodes never served again although neither a shortcut nor the machine slowed them.
-fn is_unsafe_or_stuck(trial: &Trial) -> bool {
-    let has_full_speed = trial.case.is_virtual() && trial.run.epilogue.shortcuts.is_empty();
-    is_unsafe(trial) || has_full_speed && trial.diagnosis() == Some(Diagnosis::Stuck)
-}
-
-/// Returns the same, or whether a final read was stale. A node that starts slowly may reject all requests of a short run.
-fn is_wrong_in_any_length(trial: &Trial) -> bool {
-    let is_wrong = is_unsafe_or_stuck(trial) || trial.diagnosis() == Some(Diagnosis::Late);
-    is_wrong && trial.ending() >= Ending::Invalid && !is_rejected(trial)
+    };
+    is_wrong(trial) && !may_be_slow
 }

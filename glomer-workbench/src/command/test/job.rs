@@ -8,7 +8,6 @@ use std::time::Duration;
 
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::{AnyWorkload, Experiment, Workloads};
-use glomer_engine::workloads::Asks;
 use glomer_test::internal::case::Case;
 use glomer_test::internal::inquiry::{Detail, Inquiry, Lab, locked};
 use glomer_test::internal::report::summary::Summary;
@@ -143,12 +142,12 @@ impl<'a> Job<'a> {
         search
     }
 
-    /// Runs a seed outside of a search, without recording states.
-    pub(crate) fn run_seed(&self, seed: u64) -> io::Result<Inquiry> {
+    /// Runs a seed outside of a search.
+    pub(crate) fn run_seed(&self, seed: u64, detail: Detail) -> io::Result<Inquiry> {
         let input = self.input(seed).map_err(io::Error::other)?;
         let inquiry = self
             .lab()
-            .run_seed(input, 0, Detail::Checks, &|event| self.show(&event));
+            .run_seed(input, 0, detail, &|event| self.show(&event));
         self.progress.clear();
         inquiry
     }
@@ -170,10 +169,6 @@ impl<'a> Job<'a> {
     pub(crate) fn input(&self, seed: u64) -> Result<(Case, Plan), String> {
         let (case, mut plan) = self.case.of_seed(&self.workload, seed)?;
         plan.experiment = self.experiment.clone();
-        // Probes would wait for slow nodes again.
-        if plan.experiment.max_catch_up.is_some() {
-            plan.asks = Asks::Reads;
-        }
         (plan.log_net_send, plan.log_net_recv) =
             (self.output.log_net_send, self.output.log_net_recv);
         Ok((case, plan))

@@ -26,7 +26,7 @@ use crate::drivers::{NodeKind, processes};
 
 impl Nodes for Job<'_> {
     fn hosting(&self, trial: &Trial) -> Hosting {
-        if self.clock.takes_long() || needs_tracer(&trial.case, &trial.plan) {
+        if self.clock.takes_long() || trial.plan.fault_for_tracer().is_some() {
             Hosting::Traced
         } else {
             Hosting::Processes

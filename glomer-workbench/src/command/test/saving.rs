@@ -218,17 +218,20 @@ impl Job<'_> {
 
     /// Returns the command that reproduces the run in `dir`.
     pub(crate) fn command(&self, report: &Trial, dir: &Path) -> String {
-        command(report, &report.case, dir, &self.kept_options)
+        self.command_of(report.case.clone(), report, dir)
     }
 
     /// Returns that command for a page, without the arguments of the nodes.
-    fn shared_command(&self, report: &Trial, dir: &Path) -> String {
-        let mut shared = report.case.shareable();
-        // Only the schedule has the rules of a challenge.
+    pub(crate) fn shared_command(&self, report: &Trial, dir: &Path) -> String {
+        self.command_of(report.case.shareable(), report, dir)
+    }
+
+    fn command_of(&self, mut case: Case, report: &Trial, dir: &Path) -> String {
+        // Only the schedule has the rules of a challenge, and its limit on operations.
         if self.challenge.get().is_some() {
-            shared.schedule.get_or_insert_default();
+            case.schedule.get_or_insert_default();
         }
-        command(report, &shared, dir, &self.kept_options)
+        command(report, &case, dir, &self.kept_options)
     }
 
     /// Returns the command that repeats the challenge of a run, if it has one.

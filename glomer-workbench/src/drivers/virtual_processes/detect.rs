@@ -160,7 +160,7 @@ pub fn run_traced(
 ) -> io::Result<Run> {
     if clock.0.get().is_none() {
         if let Some(fault) = plan.fault_for_tracer() {
-            check_tracer(fault)?;
+            check_tracer(&format!("the fault `{fault}`"))?;
         }
         let first = RunControl {
             progress: None,
@@ -196,8 +196,8 @@ pub(crate) fn only_start(mut plan: Plan) -> Plan {
     plan
 }
 
-/// Refuses a fault if this machine cannot run the tracer, even for a shell.
-fn check_tracer(fault: &str) -> io::Result<()> {
+/// Refuses what needs the tracer if this machine cannot run that, even for a shell.
+pub(crate) fn check_tracer(what: &str) -> io::Result<()> {
     let reason = match Program::spawn(Command::new("/bin/sh"), 0) {
         Err(Error::Unsupported) => {
             "it runs only on Linux 5.6 or later, on x86-64 or 64-bit Arm".to_owned()
@@ -209,7 +209,7 @@ fn check_tracer(fault: &str) -> io::Result<()> {
         _ => return Ok(()),
     };
     Err(io::Error::other(format!(
-        "the fault `{fault}` needs the tracer, and {reason}"
+        "{what} needs the tracer, and {reason}"
     )))
 }
 

@@ -48,8 +48,8 @@ use super::process::{Launch, OneCore};
 use super::progress::Progress;
 use super::spool::Spool;
 
-pub(crate) use self::detect::only_start;
 pub use self::detect::{DetectedClock, run_any, run_traced};
+pub(crate) use self::detect::{check_tracer, only_start};
 pub use self::state_checks::StateUse;
 
 /// The progress line and the interruption of a run.

@@ -150,15 +150,15 @@ fn the_caveat_of_a_challenge_heads_its_page_and_its_entry() {
     let (_, caveat) = ran.text.rsplit_once("is done, but ").expect(&ran.text);
     let closing = format!("Valid, but {}", caveat.trim_end());
 
-    let [entry] = &listed(&ran.sandbox)[..] else {
-        panic!("a challenge stores one run");
+    let [entry, _] = &listed(&ran.sandbox)[..] else {
+        panic!("the official run and the one with the caveat are stored");
     };
     assert!(entry.contains(&closing), "{entry}");
     assert!(entry.contains("g-counter, challenge 4"), "{entry}");
     assert!(ran.sandbox.kept("jepsen.log").contains(&closing));
     ran.sandbox.expect("explain", 0, &closing);
     let warnings = ran.sandbox.results()["warnings"].to_string();
-    assert!(warnings.contains("To see that run: "), "{warnings}");
+    assert!(warnings.contains("To repeat that run: "), "{warnings}");
     assert!(!warnings.contains("in-order"), "{warnings}");
     let script = "const color = (element) => window.getComputedStyle(element).color;
         return [find('.closing').textContent, find('#why .headline').textContent,

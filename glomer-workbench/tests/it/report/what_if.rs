@@ -35,7 +35,10 @@ fn comparison(dir: &Path) -> Option<Value> {
 
 #[test]
 fn a_changed_run_of_a_challenge_keeps_its_targets() {
-    let ran = run(&batching("False"), "challenge 3d --seed 1 --no-short-run");
+    let ran = run(
+        &batching("False"),
+        "challenge 3d --seed 1 --no-short-run --traced false",
+    );
     let replay = "test --schedule store/latest/schedule.json --bin node.py --store other";
     ran.sandbox.expect(replay, 1, "a target is missed");
 

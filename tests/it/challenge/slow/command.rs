@@ -486,7 +486,7 @@ for line in sys.stdin:
 
 #[test]
 #[ignore = "slow"]
-fn one_of_the_first_two_runs_ends_under_a_partition() {
+fn each_seed_has_a_run_that_ends_under_a_partition() {
     let dir = tempfile::tempdir().unwrap();
     // The node sends all values with each request, so only the last partition makes any late.
     let node = script(
@@ -501,17 +501,9 @@ fn one_of_the_first_two_runs_ends_under_a_partition() {
         for peer in peers:
             send(peer, {'type': 'gossip', 'values': list(data)})",
     );
-    let run = |runs: &str| {
-        let args = [
-            "3c", "--clock", "virtual", "--seed", "1", "--json", "--runs", runs,
-        ];
-        outcome(&glomer(
-            dir.path(),
-            &[&args[..], &["--bin", &node]].concat(),
-        ))
-    };
-    assert_eq!(run("1")["done"], true);
-    assert_eq!(run("2")["verdict"], "invalid");
+    // The official run of this seed ends on a healed network.
+    let args = ["3c", "--seed", "1", "--json", "--bin", &node];
+    assert_eq!(outcome(&glomer(dir.path(), &args))["verdict"], "invalid");
 }
 
 #[test]

@@ -98,7 +98,7 @@ fn a_challenge_takes_the_options_that_it_advises_for_awkward_nodes() {
     ] {
         let sandbox = glomer_test_support::Sandbox::new(crate::GLOMER);
         sandbox.node(&[change]);
-        let command = "challenge 3a --bin node.py --clock virtual --seed 1 --no-shrink";
+        let command = "challenge 3a --bin node.py --traced false --seed 1 --no-shrink";
         let (_, text) = sandbox.glomer(command);
         let refused = refused_options(&text, &[Some("challenge".to_owned())]);
         assert!(

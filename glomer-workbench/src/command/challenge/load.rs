@@ -1,0 +1,68 @@
+//! Finds out which load a failure needs beyond that on the page of its challenge.
+
+use std::io;
+use std::sync::Arc;
+
+use glomer_engine::faults::schedule::Schedule;
+use glomer_test::internal::case::Case;
+use glomer_test::internal::inquiry::{Lab, Purpose};
+use glomer_test::internal::judge::Trial;
+
+/// Returns each setting of a failed run that is heavier than on the page, in a few words. In virtual time, leaves out a
+/// setting if the run also fails without it.
+pub(super) fn needed(lab: &Lab<'_>, failed: &Trial, page: &Case) -> io::Result<Vec<String>> {
+    let mut needed = Vec::new();
+    let is_virtual = failed.case.is_virtual();
+    if failed.failure().is_none() || is_virtual && !failed.can_run_again() {
+        return Ok(needed);
+    }
+    let is_needed = |lighter: Schedule| -> io::Result<bool> {
+        Ok(!is_virtual || passes(lab, failed, lighter)?)
+    };
+    if !is_virtual && page.is_virtual() {
+        needed.push("real time".to_owned());
+    }
+
+    let schedule = &failed.run.schedule;
+    let nodes = schedule.nodes.len();
+    let usual = page.concurrency.map_or(1, |clients| clients.total(1));
+    if schedule.concurrency > usual * nodes {
+        let mut lighter = schedule.clone();
+        lighter.concurrency = usual * nodes;
+        for op in &mut lighter.operations {
+            op.thread %= usual * nodes;
+        }
+        if is_needed(lighter)? {
+            let clients = schedule.concurrency.div_ceil(nodes);
+            needed.push(format!(
+                "{clients} clients for each node (Maelstrom has {usual})"
+            ));
+        }
+    }
+
+    if let (Some(rate), Some(usual)) = (failed.case.rate, page.rate)
+        && rate > usual
+        && schedule.operations.len() > 1
+    {
+        let mut lighter = schedule.clone();
+        lighter.stretch(rate / usual);
+        if is_needed(lighter)? {
+            needed.push(format!("{rate} requests a second (Maelstrom has {usual})"));
+        }
+    }
+    Ok(needed)
+}
+
+fn passes(lab: &Lab<'_>, failed: &Trial, schedule: Schedule) -> io::Result<bool> {
+    let plan = Arc::new(schedule)
+        .plan(&failed.plan)
+        .map_err(io::Error::other)?;
+    let case = Case {
+        schedule: plan.schedule.clone(),
+        ..failed.case.clone()
+    };
+    Ok(lab
+        .run(case, plan, Purpose::Experiment)?
+        .failure()
+        .is_none())
+}
