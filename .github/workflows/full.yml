@@ -30,8 +30,6 @@ jobs:
             .
             benches
             examples/libraries
-      - run: cargo install --locked cargo-nextest
-        if: matrix.job == 'build_layout'
       - uses: actions/setup-node@v6
         if: matrix.job == 'languages'
         with:
