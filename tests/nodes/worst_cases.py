@@ -11,7 +11,7 @@ import time
 
 variant = sys.argv[1]
 SECOND = 1_000_000_000  # nanoseconds
-me, nodes, now, own_sum = "", [], 0, 0
+me, nodes, peers, now, own_sum = "", [], [], 0, 0
 numbers, waiting, timers = itertools.count(1), {}, []
 values, unconfirmed, handled, arrivals, sums, registers = set(), {}, set(), [], {}, {}
 
@@ -39,6 +39,7 @@ def serve(src, body):
 
 def init(body):
     nodes.extend(body["node_ids"])
+    peers.extend(node for node in nodes if node != me)
     if variant == "polls":
         advance(poll())
     yield from ()
@@ -65,7 +66,7 @@ def broadcast(body):
     arrivals.append(now)
     handled.add(body["msg_id"])
     values.add(body["message"])
-    for peer in set(nodes) - {me}:
+    for peer in peers:
         unconfirmed[peer, body["message"]] = True
         advance(resend(peer, body["message"]))
 
@@ -132,7 +133,7 @@ def txn(body):
     stamps = {key: [registers.get(key, ([0], None))[0][0] + 1 if variant == "stamps-each-key" else now, me, next(numbers)] for key in written}
     writes = {"type": "store", "writes": [[key, stamps[key], value] for key, value in written.items()]}
     yield from store(writes)
-    for peer in set(nodes) - {me} if written else []:
+    for peer in peers if written else []:
         send(peer, writes)
     return {"txn": body["txn"]}
 

@@ -204,8 +204,9 @@ fn a_bug_that_needs_many_lost_races_fails_the_challenge() {
 
 #[test]
 fn cheap_nodes_get_all_runs_and_no_advice_that_a_challenge_refuses() {
-    let (_, text) = challenge("4 --no-short-run -- in-store", 0);
+    let (_, text) = challenge("3a --no-short-run", 0);
     assert!(text.contains("All 20 runs passed"), "{text}");
+    let (_, text) = challenge("4 --no-short-run --runs 2 -- in-store", 0);
     assert!(!text.contains("--partition-services"), "{text}");
 }
 

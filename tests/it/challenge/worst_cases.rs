@@ -131,7 +131,8 @@ fn a_failure_names_a_higher_rate_only_if_it_needs_that() {
     assert_eq!(result["needed_load"], Value::Null);
 }
 
-/// A node for 3a with a thread. Without the tracer, and so only in real time, it runs a statement before each reply.
+/// A node for 3a with a thread. Without the tracer, and so only in real time, it runs a statement before each reply, and
+/// counts its runs in a file.
 fn in_real_time(statement: &str) -> String {
     format!(
         r#"#!/usr/bin/env python3
@@ -140,12 +141,13 @@ import json, sys, threading, time
 threading.Thread(target=threading.Event().wait, daemon=True).start()
 is_real = 'TracerPid:\t0' in open('/proc/self/status').read()
 values, began = [], time.monotonic()
-open(__file__ + '.real', 'a').write('x' * is_real)
 for count, line in enumerate(sys.stdin):
     request = json.loads(line)
     body = request["body"]
     reply = {{"type": body["type"] + "_ok", "in_reply_to": body["msg_id"]}}
-    if body["type"] == "broadcast":
+    if body["type"] == "topology":
+        open(__file__ + '.real', 'a').write('x' * is_real)
+    elif body["type"] == "broadcast":
         values.append(body["message"])
     elif body["type"] == "read":
         reply["messages"] = values
