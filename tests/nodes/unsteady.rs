@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::ExitCode;
-use std::time::Duration;
+use std::time::{Duration, UNIX_EPOCH};
 
 use glomer_runtime::prelude::*;
 
@@ -38,6 +38,9 @@ async fn generate(state: &Shared<State>, cx: &Context) -> u64 {
     });
     if does("stalls-once") && id == 3 {
         cx.sleep(Duration::from_secs(6)).await;
+    }
+    if does("reads-the-clock") {
+        return UNIX_EPOCH.elapsed().unwrap().as_micros() as u64;
     }
     if does("starts-over") && cx.now() > Duration::from_secs(2) {
         1

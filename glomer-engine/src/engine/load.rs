@@ -35,7 +35,10 @@ impl Engine {
         let Some(end) = self.load.end(passed) else {
             return Some(progressed);
         };
-        self.schedule.time_limit = end;
+        // In real time, a replay may need longer for the same operations.
+        if self.plan.experiment.max_operations.is_none() {
+            self.schedule.time_limit = end;
+        }
         self.land_waiting_kill(now);
         None
     }

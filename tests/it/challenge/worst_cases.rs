@@ -6,7 +6,7 @@ use std::process::Command;
 use glomer_test_support::{Sandbox, has_tracer};
 use serde_json::{Value, json};
 
-use crate::GLOMER;
+use crate::{GLOMER, bin};
 
 const NODE: &str = include_str!("../../nodes/worst_cases.py");
 
@@ -88,6 +88,30 @@ fn the_clocks_of_all_nodes_are_the_same() {
         let (sandbox, result) = challenge(NODE, "2 --seed 1 --no-shrink -- clock-and-count", 1);
         assert_eq!(schedule(&sandbox)["settings"]["traced"], "true");
         assert!(!result["command"].as_str().unwrap().contains("--traced"));
+    }
+}
+
+#[test]
+fn a_failure_that_needs_the_tracer_gets_no_test_that_would_pass() {
+    if !has_tracer() {
+        return;
+    }
+    for (variant, has_test) in [("reads-the-clock", false), ("counts", true)] {
+        let sandbox = Sandbox::new(GLOMER);
+        let (code, text) = sandbox.glomer(&[
+            "challenge",
+            "2",
+            "--seed",
+            "1",
+            "--bin",
+            bin("unsteady"),
+            "--",
+            variant,
+        ]);
+        assert_eq!(code, Some(1), "{text}");
+        assert_eq!(text.contains("#[test]"), has_test, "{text}");
+        // Two requests at different nodes suffice.
+        assert!(!text.contains("Maelstrom has"), "{text}");
     }
 }
 
@@ -235,7 +259,7 @@ mod slow {
             "false",
             "--bin",
         ];
-        let node = [crate::bin("solution"), "--", "unique_ids"];
+        let node = [bin("solution"), "--", "unique_ids"];
         let (code, text) = sandbox.glomer(&[&args[..], &node].concat());
         assert!(
             code == Some(0) && text.contains("further runs in real time"),

@@ -6,8 +6,9 @@ use std::path::Path;
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::verdict::Validity;
+use glomer_test::internal::case::Case;
 use glomer_test::internal::explanation::without_backtraces;
-use glomer_test::internal::inquiry::Detail;
+use glomer_test::internal::inquiry::{Detail, Inquiry};
 use glomer_test::internal::judge::{Ending, Trial};
 use glomer_test::internal::report::Report;
 use glomer_test::internal::report::blocks::Blocks;
@@ -106,7 +107,7 @@ impl Series<'_> {
         Ok(())
     }
 
-    /// Shrinks and stores the run that has failed a stage. `official` has the official runs, if they have passed.
+    /// Ends the challenge with the run that has failed a stage. `official` has the official runs, if they have passed.
     pub(super) fn fail(
         &self,
         failed: StageRuns<'_>,
@@ -128,13 +129,43 @@ impl Series<'_> {
             });
         }
 
+        let lacks_figures = !self.has_targets(&report);
         let page = stages.iter().find(|stage| stage.is_on_page);
         let page = page.expect("each challenge has an official stage");
         self.name_challenge(&job, report.seed, official.is_some() && !stage.is_on_page);
-        let mut saver = Saver::new(&job);
+        let mut run = self.investigate(&job, report.inquiry, summary, &page.case)?;
+
+        match official {
+            Some(official) => {
+                run.outcome.under_partitions =
+                    stage.is_on_page.then(|| run.outcome.evidence.clone());
+                self.set_figures(&mut run, &official.report);
+            }
+            // Programs expect a number for each target.
+            None if self.args.options.output.json && lacks_figures => {
+                let job = self.job(page)?;
+                let official = job.run_seed(self.first, Detail::Checks)?;
+                if !job.is_interrupted() {
+                    self.set_figures(&mut run, &official.trial);
+                }
+            }
+            None => {}
+        }
+        Ok(run)
+    }
+
+    /// Shrinks, explains and stores a failed run. `page` has the official settings.
+    fn investigate(
+        &self,
+        job: &Job<'_>,
+        failed: Inquiry,
+        summary: Summary,
+        page: &Case,
+    ) -> io::Result<ChallengeRun> {
+        let mut saver = Saver::new(job);
         let mut needed_load = Vec::new();
         let search = job.search(summary, false);
-        let last = search.adopt(report.inquiry, &mut |mut event| {
+        let last = search.adopt(failed, &mut |mut event| {
             match &mut event {
                 Event::Judged(run) => warn_of_unrepeatable(&run.report, &job.progress),
                 Event::Investigated(run) if !job.is_interrupted() => {
@@ -142,7 +173,7 @@ impl Series<'_> {
                         Some(Ok(smallest)) => &mut smallest.outcome,
                         _ => &mut run.report,
                     };
-                    needed_load = load::needed(&job.lab(), shown, &page.case)?;
+                    needed_load = load::needed(&job.lab(), shown, page)?;
                     shown.inquiry.needed_load.clone_from(&needed_load);
                 }
                 _ => {}
@@ -153,23 +184,7 @@ impl Series<'_> {
         let mut run = self.result(&last.report, &search.summary());
         run.outcome.needed_load = needed_load;
         run.failure = saver.failure;
-        self.finish(&job, &last.report, &saver.dir, &mut run)?;
-        match official {
-            Some(official) => {
-                run.outcome.under_partitions =
-                    stage.is_on_page.then(|| run.outcome.evidence.clone());
-                self.set_figures(&mut run, &official.report);
-            }
-            // Programs expect a number for each target.
-            None if self.args.options.output.json && !self.has_targets(&last.report) => {
-                let job = self.job(page)?;
-                let official = job.run_seed(self.first, Detail::Checks)?;
-                if !job.is_interrupted() {
-                    self.set_figures(&mut run, &official.trial);
-                }
-            }
-            None => {}
-        }
+        self.finish(job, &last.report, &saver.dir, &mut run)?;
         Ok(run)
     }
 

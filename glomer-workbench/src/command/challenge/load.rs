@@ -1,5 +1,6 @@
 //! Finds out which load a failure needs beyond that on the page of its challenge.
 
+use std::collections::BTreeSet;
 use std::io;
 use std::sync::Arc;
 
@@ -26,14 +27,14 @@ pub(super) fn needed(lab: &Lab<'_>, failed: &Trial, page: &Case) -> io::Result<V
     let schedule = &failed.run.schedule;
     let nodes = schedule.nodes.len();
     let usual = page.concurrency.map_or(1, |clients| clients.total(1));
-    if schedule.concurrency > usual * nodes {
+    let clients = busiest_node(schedule);
+    if clients > usual {
         let mut lighter = schedule.clone();
         lighter.concurrency = usual * nodes;
         for op in &mut lighter.operations {
             op.thread %= usual * nodes;
         }
         if is_needed(lighter)? {
-            let clients = schedule.concurrency.div_ceil(nodes);
             needed.push(format!(
                 "{clients} clients for each node (Maelstrom has {usual})"
             ));
@@ -51,6 +52,16 @@ pub(super) fn needed(lab: &Lab<'_>, failed: &Trial, page: &Case) -> io::Result<V
         }
     }
     Ok(needed)
+}
+
+/// Returns the largest number of clients that have operations at one node.
+fn busiest_node(schedule: &Schedule) -> usize {
+    let threads: BTreeSet<usize> = schedule.operations.iter().map(|op| op.thread).collect();
+    let mut clients = vec![0; schedule.nodes.len()];
+    for thread in threads {
+        clients[thread % schedule.nodes.len()] += 1;
+    }
+    clients.into_iter().max().unwrap_or_default()
 }
 
 fn passes(lab: &Lab<'_>, failed: &Trial, schedule: Schedule) -> io::Result<bool> {

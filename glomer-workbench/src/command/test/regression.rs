@@ -3,6 +3,8 @@
 use std::fs;
 use std::path::Path;
 
+use glomer_test::internal::case::Case;
+use glomer_test::internal::inquiry::Purpose;
 use glomer_test::internal::report::Report;
 use glomer_test::internal::report::blocks::Blocks;
 use glomer_test::internal::report::keep::KeptSchedule;
@@ -20,7 +22,7 @@ impl Job<'_> {
         };
         let is_of_glomer = is_built_by_cargo(&launch.program) && !self.clock.takes_long();
         // A test cannot run the program of `--always` or `--eventually`, and would pass.
-        if !is_of_glomer || self.case.state_checks().next().is_some() {
+        if !is_of_glomer || self.case.state_checks().next().is_some() || self.needs_tracer(report) {
             return None;
         }
 
@@ -56,6 +58,21 @@ impl Job<'_> {
         };
         let sentence = format!("To keep it as a test, run this command, and {step}:");
         Some(kept.advice(sentence, imports, &line))
+    }
+
+    /// Returns whether a failure goes away without the tracer, as it would in a test.
+    fn needs_tracer(&self, report: &Report) -> bool {
+        if report.case.traced != Some(true) {
+            return false;
+        }
+        let case = Case {
+            traced: None,
+            ..report.case.clone()
+        };
+        let untraced = self
+            .lab()
+            .run(case, report.plan.clone(), Purpose::Experiment);
+        untraced.is_ok_and(|trial| !trial.has_failed())
     }
 }
 
