@@ -53,13 +53,15 @@ def topology(_):
 
 def generate(_):
     yield from ()
-    clock = time.time_ns() // 1_000
-    return {"id": {"clock": clock, "clock-and-count": [clock // 1_000, next(numbers)]}.get(variant, [me, clock, next(numbers)])}
+    clock = time.time_ns()
+    return {"id": [clock // 1_000_000, next(numbers)] if variant == "clock-and-count" else clock}
 
 
 def broadcast(body):
     yield from ()
     if variant == "skips-known-ids" and body["msg_id"] in handled:
+        return
+    if variant == "skips-close-ones" and arrivals and arrivals[-1] > now - SECOND // 100:
         return
     if variant == "small-buffer" and sum(at > now - SECOND // 2 for at in arrivals) >= 12:
         return

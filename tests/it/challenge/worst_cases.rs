@@ -123,6 +123,15 @@ fn a_handler_that_sleeps_runs_without_the_tracer() {
 }
 
 #[test]
+fn a_postponed_short_run_still_has_the_second_client() {
+    challenge(
+        NODE,
+        "3a --seed 1 --no-short-run --no-shrink -- skips-known-ids",
+        1,
+    );
+}
+
+#[test]
 fn a_failure_names_the_second_client_and_shows_its_ids() {
     let sandbox = Sandbox::new(GLOMER);
     sandbox.script(NODE);
@@ -149,6 +158,10 @@ fn a_failure_names_a_higher_rate_only_if_it_needs_that() {
         result["needed_load"],
         json!(["100 requests a second (Maelstrom has 10)"])
     );
+
+    // This bug is rarer at the rate of the page, but an official run has it, too.
+    let (_, result) = challenge(NODE, "3a --seed 1 --no-shrink -- skips-close-ones", 1);
+    assert_eq!(result["needed_load"], Value::Null);
 
     let forgetful = NODE.replace("sorted(values)", "sorted(values)[:3]");
     let (_, result) = challenge(&forgetful, "3a --seed 1 --no-shrink -- right", 1);

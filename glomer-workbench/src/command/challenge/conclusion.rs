@@ -100,7 +100,8 @@ impl Series<'_> {
             "{caveat}. The logs are in {}. To repeat that run:",
             logs.display()
         );
-        let warning = Blocks::command(text, job.command(report, &dir));
+        let mut warning = Blocks::command(text, job.command(report, &dir));
+        warning.extend(job.luck_of_repetition());
         run.outcome.warnings.push(warning.to_string());
         run.warnings.push(warning);
         run.outcome.caveat = Some(caveat);
@@ -133,7 +134,13 @@ impl Series<'_> {
         let page = stages.iter().find(|stage| stage.is_on_page);
         let page = page.expect("each challenge has an official stage");
         self.name_challenge(&job, report.seed, official.is_some() && !stage.is_on_page);
-        let mut run = self.investigate(&job, report.inquiry, summary, &page.case)?;
+        let mut run = self.investigate(
+            &job,
+            report.inquiry,
+            summary,
+            &page.case,
+            official.is_some(),
+        )?;
 
         match official {
             Some(official) => {
@@ -161,6 +168,7 @@ impl Series<'_> {
         failed: Inquiry,
         summary: Summary,
         page: &Case,
+        has_passed_page: bool,
     ) -> io::Result<ChallengeRun> {
         let mut saver = Saver::new(job);
         let mut needed_load = Vec::new();
@@ -174,6 +182,13 @@ impl Series<'_> {
                         _ => &mut run.report,
                     };
                     needed_load = load::needed(&job.lab(), shown, page)?;
+                    // The same bug may also show in a longer run with the lighter load.
+                    if !needed_load.is_empty()
+                        && !has_passed_page
+                        && !(page.is_virtual() && load::passes_page(&job.lab(), shown, page)?)
+                    {
+                        needed_load.clear();
+                    }
                     shown.inquiry.needed_load.clone_from(&needed_load);
                 }
                 _ => {}

@@ -5,7 +5,7 @@ use std::io;
 use std::sync::Arc;
 
 use glomer_engine::faults::schedule::Schedule;
-use glomer_test::internal::case::Case;
+use glomer_test::internal::case::{Case, Concurrency};
 use glomer_test::internal::inquiry::{Lab, Purpose};
 use glomer_test::internal::judge::Trial;
 
@@ -62,6 +62,18 @@ fn busiest_node(schedule: &Schedule) -> usize {
         clients[thread % schedule.nodes.len()] += 1;
     }
     clients.into_iter().max().unwrap_or_default()
+}
+
+/// Returns whether nodes pass a run with exactly the load of the page.
+pub(super) fn passes_page(lab: &Lab<'_>, failed: &Trial, page: &Case) -> io::Result<bool> {
+    let case = Case {
+        concurrency: page.concurrency.or(Some(Concurrency::PerNode(1))),
+        ..page.clone()
+    };
+    let plan = case
+        .plan(&failed.plan.workload, failed.seed)
+        .map_err(io::Error::other)?;
+    Ok(!lab.run(case, plan, Purpose::Experiment)?.has_failed())
 }
 
 fn passes(lab: &Lab<'_>, failed: &Trial, schedule: Schedule) -> io::Result<bool> {

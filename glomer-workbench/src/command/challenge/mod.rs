@@ -71,7 +71,7 @@ pub struct Args {
     #[arg(long, alias = "test-count", value_name = "NUM", value_parser = positive::<u64>)]
     runs: Option<u64>,
 
-    /// In virtual time, begin with the official runs, and not with a run of one second
+    /// In virtual time, begin with the official runs. The run of one second then follows them
     #[arg(long)]
     no_short_run: bool,
 

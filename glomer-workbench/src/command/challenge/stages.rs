@@ -136,27 +136,27 @@ impl Challenge {
             None => 1..=1,
         };
 
-        let mut stages = Vec::new();
-        if base.is_virtual() && !args.no_short_run {
-            let case = Case {
-                // An official run has a second client at each node only with some seeds.
-                concurrency: official.concurrency.or(Some(Concurrency::PerNode(2))),
-                ..shortened(&official)
-            };
-            stages.push(Stage::once("of one second", case, has_failure));
-        }
+        let short = Case {
+            // An official run has a second client at each node only with some seeds.
+            concurrency: official.concurrency.or(Some(Concurrency::PerNode(2))),
+            ..shortened(&official)
+        };
         official.targets_of = (!self.targets.is_empty()).then(|| self.name.to_owned());
-        stages.push(Stage {
+        let mut stages = vec![Stage {
             is_on_page: true,
             runs: runs.clone(),
             ..Stage::once("with the official options", official, is_not_valid)
-        });
+        }];
         if self.sequel == Some(Sequel::Partitions) {
             stages.push(Stage {
                 is_on_page: true,
                 runs,
                 ..Stage::with_partitions("under partitions", base.clone(), is_not_valid)
             });
+        }
+        if base.is_virtual() {
+            let index = if args.no_short_run { stages.len() } else { 0 };
+            stages.insert(index, Stage::once("of one second", short, has_failure));
         }
 
         stages.extend(self.stages_with_other_faults(&base));
@@ -179,6 +179,10 @@ impl Challenge {
             return stages;
         }
 
+        if self.workload == UniqueIds::NAME {
+            let case = generating_at_once(shortened(base));
+            stages.push(Stage::once("with simultaneous requests", case, is_wrong));
+        }
         if self.workload == GCounter::NAME {
             let case = adding_at_one_node(shortened(base));
             stages.push(Stage::once("with stale reads", case, is_wrong));
@@ -215,7 +219,7 @@ impl Challenge {
 
     /// Returns the stages in which requests overlap at a node. With the official options, they hardly ever do.
     fn stages_with_more_load(&self, base: &Case) -> Vec<Stage> {
-        let racing = Case {
+        let mut racing = Case {
             concurrency: Some(Concurrency::PerNode(4)),
             time_limit: Some(SHORT),
             rate: Some(1_000.0),
@@ -242,15 +246,15 @@ impl Challenge {
         }
 
         if self.workload == TxnRwRegister::NAME {
-            // Only the final values of keys show a dirty write, so keys must retire soon.
+            // Only the final values of keys show a dirty write, so keys must retire soon, in real time too.
+            racing.key_count = Some(2);
+            racing.max_writes_per_key = Some(4);
             let case = Case {
                 concurrency: Some(Concurrency::PerNode(16)),
                 rate: Some(2_000.0),
                 latency: Some(Duration::from_millis(2)),
                 latency_dist: Some(LatencyDist::Exponential),
                 delivery: Some(DeliveryOrder::OnTime),
-                key_count: Some(2),
-                max_writes_per_key: Some(4),
                 ..racing.clone()
             };
             stages.push(Stage {
@@ -322,32 +326,53 @@ fn shortened(official: &Case) -> Case {
 
 /// Returns a run in which `seq-kv` is as stale as it may be, and the other nodes have no reason to use it between the
 /// additions and their final reads. Each node reads first, so that its later write of a constant changes nothing.
-fn adding_at_one_node(mut short: Case) -> Case {
+fn adding_at_one_node(short: Case) -> Case {
+    let mut schedule = one_request_at_each_node(&short, GCounter::NAME, "read", Duration::ZERO);
+    schedule.modes.has_stalest_reads = true;
+    schedule
+        .operations
+        .extend((LAG..2 * LAG).map(|slot| Planned {
+            thread: 0,
+            at: SHORT * slot / (2 * LAG),
+            f: "add".to_owned(),
+            value: Edn::Int(1),
+            extra: Vec::new(),
+        }));
+    replaying(schedule, short)
+}
+
+/// Returns a run in which all nodes read the same time, to the nanosecond.
+fn generating_at_once(short: Case) -> Case {
+    let schedule = one_request_at_each_node(&short, UniqueIds::NAME, "generate", SHORT / 2);
+    Case {
+        turn_latency: Some(Duration::ZERO),
+        ..replaying(schedule, short)
+    }
+}
+
+fn one_request_at_each_node(short: &Case, workload: &str, f: &str, at: Duration) -> Schedule {
     let nodes = short.node_count.unwrap_or_default();
     let mut schedule = Schedule::default();
-    schedule.workload = GCounter::NAME.to_owned();
+    schedule.workload = workload.to_owned();
     schedule.nodes = numbered_nodes(0..nodes);
     schedule.concurrency = nodes;
     schedule.time_limit = SHORT;
-    schedule.modes.has_stalest_reads = true;
-
-    let planned = |thread: usize, at: Duration, f: &str, value: Edn| Planned {
+    schedule.operations.extend((0..nodes).map(|thread| Planned {
         thread,
         at,
         f: f.to_owned(),
-        value,
+        value: Edn::Nil,
         extra: Vec::new(),
-    };
-    let reads = (0..nodes).map(|thread| planned(thread, Duration::ZERO, "read", Edn::Nil));
-    let additions =
-        (LAG..2 * LAG).map(|slot| planned(0, SHORT * slot / (2 * LAG), "add", Edn::Int(1)));
-    schedule.operations = reads.chain(additions).collect();
+    }));
+    schedule
+}
 
-    short.rules.role = Role::Replay;
+fn replaying(schedule: Schedule, mut case: Case) -> Case {
+    case.rules.role = Role::Replay;
     Case {
         schedule: Some(Arc::new(schedule)),
         nemesis: None,
-        ..short
+        ..case
     }
 }
 

@@ -41,6 +41,7 @@ impl Job<'_> {
         if whole.may_tolerate_errors() && !self.case.rules.requires_replies {
             hints.push("To accept errors of nodes, add --tolerate-panics.");
         }
+        hints.extend(self.luck_of_repetition());
         if !smallest.is_none_or(is_complete) && !self.is_interrupted() {
             hints.push(self.way_to_smaller(dir));
         }
@@ -71,6 +72,12 @@ impl Job<'_> {
     pub(crate) fn way_to_repeat(&self, report: &Report, dir: &Path) -> String {
         self.challenge_command(&report.case)
             .unwrap_or_else(|| self.command(report, dir))
+    }
+
+    /// Returns the warning for a run that looks for races between threads.
+    pub(crate) fn luck_of_repetition(&self) -> Option<&'static str> {
+        let is_race = self.experiment.max_catch_up.is_some();
+        is_race.then_some("Threads race by chance, so that command may need several tries.")
     }
 
     fn way_to_smaller(&self, dir: &Path) -> Blocks {
