@@ -83,6 +83,8 @@ def resend(peer, value):
 
 def copy(body):
     yield from ()
+    if variant == "trips-over-copies" and body["value"] in values and now < 2 * SECOND:
+        values.add(-1)
     values.add(body["value"])
     send(body["from"], {"type": "confirm", "value": body["value"], "from": me})
 

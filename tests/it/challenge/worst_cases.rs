@@ -57,6 +57,16 @@ fn one_partition_lasts_for_the_whole_load() {
 }
 
 #[test]
+fn short_partitions_lose_replies_to_messages_that_have_arrived() {
+    let (sandbox, _) = challenge(
+        NODE,
+        "3c --seed 1 --no-shrink --traced false -- trips-over-copies",
+        1,
+    );
+    assert!(schedule(&sandbox)["faults"].as_array().unwrap().len() > 10);
+}
+
+#[test]
 fn seq_kv_stays_stale_after_the_write_of_a_constant_but_not_for_a_poller() {
     let (sandbox, _) = challenge(
         NODE,

@@ -36,6 +36,8 @@ const MIN_RATE: f64 = 100.0;
 
 /// With this fault interval, a fault hardly ever ends before a run does.
 const LASTING_FAULT: Duration = Duration::from_secs(1_000);
+/// With this one, about 25 faults begin in a short run.
+const BRIEF_FAULT: Duration = Duration::from_millis(20);
 
 /// Number of operations of all runs in real time together, and the maximum number of these runs. On two busy cores, each
 /// run of 3b finds a Go map without a lock with a chance of about a third.
@@ -187,21 +189,10 @@ impl Challenge {
             let case = adding_at_one_node(shortened(base));
             stages.push(Stage::once("with stale reads", case, is_wrong));
         }
-        if self.has_faults() || has_optional_partitions {
-            let case = Case {
-                nemesis_interval: Some(LASTING_FAULT),
-                ..base.clone()
-            };
-            let fails = if has_optional_partitions {
-                never
-            } else {
-                is_wrong
-            };
-            stages.push(Stage::with_partitions(
-                "with one long partition",
-                case,
-                fails,
-            ));
+        if has_optional_partitions {
+            stages.extend(worst_partitions(base, never));
+        } else if self.has_faults() {
+            stages.extend(worst_partitions(base, is_wrong));
         }
         // Partitions excuse each missing reply. Challenge 4 has other runs without them.
         if self.sequel.is_none() && base.nemesis.is_some() {
@@ -311,6 +302,27 @@ impl Challenge {
             ..Stage::once("in real time", case, is_wrong_at_any_speed)
         }
     }
+}
+
+/// Returns the stages with the most partitions, and with the longest one.
+fn worst_partitions(base: &Case, fails: fn(&Trial) -> bool) -> [Stage; 2] {
+    // Only the start of a partition can lose the reply to a message that has arrived.
+    let many = Case {
+        nemesis_interval: Some(BRIEF_FAULT),
+        latency: base.latency.or(Some(BRIEF_FAULT / 4)),
+        ..shortened(base)
+    };
+    let long = Case {
+        nemesis_interval: Some(LASTING_FAULT),
+        ..base.clone()
+    };
+    [
+        Stage {
+            ends_split: false,
+            ..Stage::with_partitions("with many short partitions", many, fails)
+        },
+        Stage::with_partitions("with one long partition", long, fails),
+    ]
 }
 
 /// Returns a short run whose final reads come as late as in an official one, so that no slow node is blamed.
