@@ -48,8 +48,8 @@ const MAX_RACES: f64 = 10.0;
 /// have kept growing for this time. It waits longer only for nodes that have stalled, and so have probably lost a write.
 const MAX_CATCH_UP: Duration = Duration::from_secs(3);
 
-/// Number of runs on few keys. One of them finds a commit key by key in nine of ten tries.
-const CONTENDED_RUNS: u64 = 3;
+/// Number of runs on few keys. Each finds a commit key by key in nine of ten tries, and versions for each key in six.
+const CONTENDED_RUNS: u64 = 5;
 
 /// Number of additions by which the other nodes lag in the run with stale reads.
 const LAG: u32 = 20;
