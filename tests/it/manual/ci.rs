@@ -104,7 +104,7 @@ fn a_job_is_due_once_its_folders_change_and_the_oldest_runs_first() {
         job("first"),
         job("second")
     );
-    write_executable(&ci.join("full"), script);
+    write_executable(ci.join("full"), script);
     let shell = |commands: &str| {
         let commit = "commit() { git add .; git -c user.name=a -c user.email=a@example.org commit -qm change; }";
         let output = Command::new("bash")
