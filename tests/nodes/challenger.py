@@ -79,7 +79,7 @@ def handle(src, body):
         answer = {"echo": body["echo"]}
     elif kind == "broadcast":
         values.append(body["message"])
-    elif has("late") and now > 15 * SECOND and not values:
+    elif has("late") and 15 * SECOND < now < 20 * SECOND and not values:
         return values.append((src, body["msg_id"], now))
     elif has("counter"):
         answer = {"value": sum(sums.values())}

@@ -142,7 +142,7 @@ fn later_runs_are_parallel_and_print_what_a_single_core_prints() {
         .status();
     assert!(meeting.unwrap().success());
 
-    let args = "3a --clock virtual --seed 2 --runs 9 --no-shrink --bin ./node.py";
+    let args = "3a --traced false --seed 2 --runs 9 --no-shrink --bin ./node.py";
     let args = Vec::from_iter(args.split(' '));
     let folder = dir.path().to_str().unwrap();
     let parallel = glomer(dir.path(), &[&args[..], &["--", folder]].concat());
