@@ -14,8 +14,8 @@ use std::{env, path};
 /// The environment variable with the tag.
 const TAG: &str = "GLOMER_PARENT";
 
-/// The script of the shell; `$1` is the tag, and `$2` the temporary directory. A process may start another before it is killed, so the
-/// search repeats.
+/// The script of the shell; `$1` is the tag, and `$2` the temporary directory. A process may start another before it
+/// is killed, so the search repeats. During `exec`, a process shows no environment, so a late search follows.
 const SCRIPT: &str = r#"
 trap '' HUP INT QUIT TERM
 alive=' '
@@ -26,18 +26,22 @@ while read -r event group; do
         alive="${alive%% -$group *} ${alive#* -$group }"
     fi
 done
+kill_tagged() {
+    for _ in 1 2 3 4 5; do
+        tagged=$(cd /proc && grep -lsF "GLOMER_PARENT=$1" [0-9]*/environ)
+        [ -n "$tagged" ] || break
+        for file in $tagged; do kill -9 "${file%/environ}"; done
+    done
+}
 for group in $alive; do kill -9 "$group"; done
-for _ in 1 2 3 4 5; do
-    tagged=$(cd /proc && grep -lsF "GLOMER_PARENT=$1" [0-9]*/environ)
-    [ -n "$tagged" ] || break
-    for file in $tagged; do kill -9 "${file%/environ}"; done
-done
+kill_tagged "$1"
 for folder in "$2/glomer-$1-"*; do
     if [ -d "$folder" ] && [ ! -L "$folder" ]; then
         chmod -R u+rwX "$folder"
         rm -rf "$folder"
     fi
 done
+[ "$alive" = ' ' ] || { sleep 1; kill_tagged "$1"; }
 "#;
 
 /// The value of [`TAG`], which no other process has.
@@ -61,14 +65,20 @@ static REAPER: LazyLock<Option<ChildStdin>> = LazyLock::new(|| {
     shell.ok()?.stdin
 });
 
+/// Returns the tag once the shell runs. If this process were killed before that, what has the tag would stay.
+fn watched_tag() -> &'static str {
+    LazyLock::force(&REAPER);
+    &OWN_TAG
+}
+
 /// Returns how the name of a temporary folder must begin, so that the folder goes with the nodes.
 pub(super) fn folder_prefix() -> String {
-    format!("glomer-{}-", *OWN_TAG)
+    format!("glomer-{}-", watched_tag())
 }
 
 /// Tags the process of a command, and all processes that it starts.
 pub(super) fn tag(command: &mut Command) {
-    command.env(TAG, &*OWN_TAG);
+    command.env(TAG, watched_tag());
 }
 
 /// Adds a process group to those that end with this process.
