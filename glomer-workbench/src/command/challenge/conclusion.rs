@@ -181,14 +181,7 @@ impl Series<'_> {
                         Some(Ok(smallest)) => &mut smallest.outcome,
                         _ => &mut run.report,
                     };
-                    needed_load = load::needed(&job.lab(), shown, page)?;
-                    // The same bug may also show in a longer run with the lighter load.
-                    if !needed_load.is_empty()
-                        && !has_passed_page
-                        && !(page.is_virtual() && load::passes_page(&job.lab(), shown, page)?)
-                    {
-                        needed_load.clear();
-                    }
+                    needed_load = load::needed(&job.lab(), shown, page, has_passed_page)?;
                     shown.inquiry.needed_load.clone_from(&needed_load);
                 }
                 _ => {}

@@ -9,9 +9,25 @@ use glomer_test::internal::case::{Case, Concurrency};
 use glomer_test::internal::inquiry::{Lab, Purpose};
 use glomer_test::internal::judge::Trial;
 
-/// Returns each setting of a failed run that is heavier than on the page, in a few words. In virtual time, leaves out a
-/// setting if the run also fails without it.
-pub(super) fn needed(lab: &Lab<'_>, failed: &Trial, page: &Case) -> io::Result<Vec<String>> {
+/// Returns the settings that a failure needs beyond those of the page, each in a few words. `has_passed_page` says that
+/// the official runs have passed.
+pub(super) fn needed(
+    lab: &Lab<'_>,
+    failed: &Trial,
+    page: &Case,
+    has_passed_page: bool,
+) -> io::Result<Vec<String>> {
+    let heavier = heavier_settings(lab, failed, page)?;
+    // The same bug may also show in a longer run with the lighter load.
+    let is_needed = heavier.is_empty()
+        || has_passed_page
+        || page.is_virtual() && passes_page(lab, failed, page)?;
+    Ok(if is_needed { heavier } else { Vec::new() })
+}
+
+/// Returns each setting of a failed run that is heavier than on the page. In virtual time, leaves out a setting if the
+/// run also fails without it.
+fn heavier_settings(lab: &Lab<'_>, failed: &Trial, page: &Case) -> io::Result<Vec<String>> {
     let mut needed = Vec::new();
     let is_virtual = failed.case.is_virtual();
     if failed.failure().is_none() || is_virtual && !failed.can_run_again() {
@@ -57,15 +73,16 @@ pub(super) fn needed(lab: &Lab<'_>, failed: &Trial, page: &Case) -> io::Result<V
 /// Returns the largest number of clients that have operations at one node.
 fn busiest_node(schedule: &Schedule) -> usize {
     let threads: BTreeSet<usize> = schedule.operations.iter().map(|op| op.thread).collect();
+    let cast = schedule.cast();
     let mut clients = vec![0; schedule.nodes.len()];
     for thread in threads {
-        clients[thread % schedule.nodes.len()] += 1;
+        clients[cast.node_index(thread)] += 1;
     }
     clients.into_iter().max().unwrap_or_default()
 }
 
 /// Returns whether nodes pass a run with exactly the load of the page.
-pub(super) fn passes_page(lab: &Lab<'_>, failed: &Trial, page: &Case) -> io::Result<bool> {
+fn passes_page(lab: &Lab<'_>, failed: &Trial, page: &Case) -> io::Result<bool> {
     let case = Case {
         concurrency: page.concurrency.or(Some(Concurrency::PerNode(1))),
         ..page.clone()
