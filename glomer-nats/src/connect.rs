@@ -16,8 +16,8 @@ use crate::key_file::KeyFile;
 use crate::nats::{Nats, Refusal, RefusalSender};
 use crate::server_list::{ServerListParser, without_login};
 
-/// The oldest server that keeps acknowledged data when it crashes.
-const OLDEST: (i64, i64, i64) = (2, 10, 23);
+/// The oldest server that syncs the files that it compacts.
+const OLDEST: (i64, i64, i64) = (2, 15, 1);
 
 /// The number of ping intervals without a sign of the server after which a connection counts as
 /// lost.
@@ -181,8 +181,7 @@ impl ServerArgs {
         if !client.is_server_compatible(major, minor, patch) {
             return Err(format!(
                 "the server at {} is nats-server {}, but {major}.{minor}.{patch} or later is \
-                 required: older ones lose acknowledged data when they crash, or use an outdated \
-                 form of JetStream. Install a newer one from \
+                 required: older ones may lose acknowledged data. Install a newer one from \
                  https://github.com/nats-io/nats-server/releases",
                 self.urls(),
                 client.server_info().version,

@@ -13,7 +13,7 @@ x-node: &node
     NATS_PASSWORD: ${NATS_PASSWORD:?set it in .env}
 
 x-nats: &nats
-  image: nats:2.15.1
+  image: nats:2.15.4
   restart: always
   command: ["-c", "/etc/nats/nats-server.conf"]
   stop_signal: SIGUSR2

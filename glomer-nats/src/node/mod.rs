@@ -4,7 +4,6 @@ mod lines;
 mod process;
 mod program;
 
-use std::fs;
 use std::future::pending;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
@@ -74,10 +73,6 @@ pub(crate) async fn run_program(
     stop: impl Future<Output = Result<()>>,
 ) -> Result<()> {
     if let Some(disk) = disk {
-        // Only a node that is written with Glomer creates its folder itself.
-        if let Err(error) = fs::create_dir_all(&disk.folder) {
-            tracing::warn!("cannot create the disk {}: {error}", disk.folder.display());
-        }
         carrier.set_disk(disk);
     }
     let mut node = Node {

@@ -1,7 +1,8 @@
 //! The process of a node.
 
+use std::fs;
 use std::os::unix::process::ExitStatusExt;
-use std::path::Path;
+use std::path::{self, Path};
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
@@ -45,7 +46,7 @@ pub(super) enum ProcessEvent {
 }
 
 impl Process {
-    /// Starts a program as the node `id`.
+    /// Starts a program as the node `id`, in its disk folder if it has one.
     pub(super) fn start(
         program: &Program,
         id: &str,
@@ -56,7 +57,12 @@ impl Process {
         let [name, args @ ..] = &*program.program else {
             return Err("missing program: give it after `--`".into());
         };
-        let mut command = Command::new(name);
+        // A relative path starts in the carrier's directory. A bare name comes from the PATH.
+        let mut command = if name.as_encoded_bytes().contains(&b'/') {
+            Command::new(path::absolute(name)?)
+        } else {
+            Command::new(name)
+        };
         // Besides the carrier's login, these include the server's `NATS_ROUTES`, which has a password, too.
         for (variable, _) in std::env::vars_os() {
             if variable.as_encoded_bytes().starts_with(b"NATS_") {
@@ -64,7 +70,17 @@ impl Process {
             }
         }
         if let Some(disk) = disk {
-            command.env("GLOMER_DISK", disk);
+            let disk = &path::absolute(disk)?;
+            fs::create_dir_all(disk).map_err(|error| {
+                format!(
+                    "cannot create the disk {}: {error}; set GLOMER_DISK to a writable folder",
+                    disk.display()
+                )
+            })?;
+            command
+                .current_dir(disk)
+                .env("PWD", disk)
+                .env("GLOMER_DISK", disk);
         }
         let mut child = command
             .args(args)

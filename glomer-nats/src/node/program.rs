@@ -15,7 +15,8 @@ pub(crate) struct Program {
     #[arg(long, value_name = "MS", default_value_t = INIT_TIMEOUT.as_millis() as u64)]
     pub(super) init_timeout: u64,
 
-    /// Program that runs as the node, with its arguments
+    /// Program that runs as the node, with its arguments. Paths among the arguments must be absolute, because a node
+    /// with a disk starts in that folder
     #[arg(value_name = "PROGRAM", required = true, last = true)]
     pub(super) program: Vec<OsString>,
 }

@@ -347,9 +347,8 @@ impl Log for JetStreamLog {
         match serde_json::from_slice::<Response<PublishAck>>(&answer.payload) {
             Ok(Response::Ok(ack)) => {
                 self.watched.appended(known, ack.sequence);
-                // The record is stored, but in a stream that no longer serves.
                 let loss = self.watched.loss();
-                loss.map_or(Appended::At(ack.sequence), Appended::Forbidden)
+                loss.map_or(Appended::At(ack.sequence), Appended::AfterLoss)
             }
             Ok(Response::Err { error }) => refusal(&error),
             Err(error) => Appended::Unknown(format!("the stream's answer cannot be read: {error}")),

@@ -29,7 +29,7 @@
 
 use super::key::key_subject;
 use super::log::{Appended, LoadError, Log, Record};
-use super::reply::{error, outcome_unknown, unavailable, value_too_long};
+use super::reply::{error, outcome_unknown, stored_after_loss, unavailable, value_too_long};
 use super::retries::Retries;
 use glomer_runtime::sim::service::{Flavour, KvRequest};
 use std::collections::HashMap;
@@ -241,8 +241,8 @@ impl Round {
     }
 
     async fn append(mut self, log: &impl Log, key: &str, retries: &mut Retries) -> RoundResult {
-        // The reason why the outcome of an append in this round is unknown, if it is.
-        let mut unknown = None;
+        // The reply to changes, once an append of this round may have been stored.
+        let mut indefinite_reply = None;
         let mut is_transient = true;
         let (latest, mut ours) = loop {
             let why = match log.append(key, Some(self.expected), &self.after).await {
@@ -269,15 +269,20 @@ impl Round {
                     is_transient = false;
                     why
                 }
+                Appended::AfterLoss(why) => {
+                    is_transient = false;
+                    indefinite_reply = Some(stored_after_loss(&why));
+                    why
+                }
                 Appended::Unknown(why) => {
-                    unknown = Some(why.clone());
+                    indefinite_reply = Some(outcome_unknown(&why));
                     why
                 }
             };
             if !is_transient || !retries.wait().await {
                 for request in self.requests {
-                    let reply = match &unknown {
-                        Some(unknown) if request.changes => outcome_unknown(unknown),
+                    let reply = match &indefinite_reply {
+                        Some(reply) if request.changes => reply.clone(),
                         _ => unavailable(&why),
                     };
                     request.waiting.answer(reply);
@@ -289,9 +294,9 @@ impl Round {
         ours |= self.change.is_some_and(|change| change == latest.change);
         let mut left = Vec::new();
         for request in self.requests {
-            match &unknown {
+            match &indefinite_reply {
                 _ if ours => request.waiting.answer(request.reply),
-                Some(why) if request.changes => request.waiting.answer(outcome_unknown(why)),
+                Some(reply) if request.changes => request.waiting.answer(reply.clone()),
                 _ => left.push(request.waiting),
             }
         }

@@ -40,6 +40,8 @@ pub(super) enum Appended {
     Refused(String),
     /// The record is not stored, and no attempt will succeed.
     Forbidden(String),
+    /// The record is stored, but in a log that has lost others. It counts only if the operator accepts the loss.
+    AfterLoss(String),
     /// The outcome is unknown. The record may be stored now, later or never.
     Unknown(String),
 }

@@ -2,7 +2,7 @@
 
 use super::key::key_subject;
 use super::log::{Appended, LoadError, Log, Record};
-use super::reply::{outcome_unknown, unavailable, value_too_long};
+use super::reply::{outcome_unknown, stored_after_loss, unavailable, value_too_long};
 use super::retries::Retries;
 use glomer_runtime::sim::service::{Flavour, KvRequest};
 use std::time::Duration;
@@ -42,6 +42,7 @@ impl<L: Log> LastWrite<L> {
                     match self.log.append(&key, None, &record).await {
                         Appended::At(_) => return step.reply,
                         Appended::Unknown(why) => return outcome_unknown(&why),
+                        Appended::AfterLoss(why) => return stored_after_loss(&why),
                         Appended::Forbidden(why) => return unavailable(&why),
                         Appended::Refused(why) => why,
                         Appended::Conflict(_) => "another append is in flight".to_owned(),

@@ -40,7 +40,7 @@
 //! | error 10, 12 | The service does not know the request, or cannot read it. Or its key or value is too long: a key may take 1 KiB of a subject, and a value must fit into the server's `max_payload` with 1 KiB to spare. |
 //! | error 11 | Not done, and it will not be: the stream could not be reached in time, has no room, holds a record of a newer version, or is closed to the user of the services. Ask again. Or the stream has [lost writes](#lost-writes). |
 //! | error 0 | Unknown: the append was sent, and no acknowledgement came in time. It may be done, or be done later, or never. |
-//! | error 13 | Unknown: the service failed while it handled the request. |
+//! | error 13 | Unknown: the service failed while it handled the request. Or the write is stored, but revealed that the stream has [lost writes](#lost-writes). |
 //!
 //! The service retries an append that was not acknowledged, under the same condition. Only one of
 //! the two can be accepted, and the stream shows which. Error 0 remains for what this does not
@@ -48,13 +48,11 @@
 //!
 //! # Which nats-server
 //!
-//! Run 2.15.1 or later on every server of the cluster.
+//! No command connects to a server before 2.15.1. Even with `sync_interval: always`, it replaces files without a sync
+//! when it compacts them, and so loses acknowledged writes if the machine fails at that moment.
 //!
-//! | version | what it does wrong |
-//! | --- | --- |
-//! | before 2.15.1 | With `sync_interval: always`, it still replaces files without a sync when it compacts them. When the machine fails at that moment, acknowledged writes are lost. The services do not start, except with `--allow-data-loss`. |
-//! | before 2.11.0 | In a cluster, the replicas of a stream may disagree on two conditional appends that follow each other quickly. `lin-kv` is not linearizable then, so the services do not start, except with `--replicas 1`. |
-//! | before 2.10.23 | It loses whole streams when its process crashes. No command of `glomer-nats` connects. |
+//! Before 2.15.4, a server syncs a new file, but not its folder. That suffices on ext4, XFS and btrfs. On any other
+//! file system, run 2.15.4 or later.
 //!
 //! # What JetStream does not guarantee
 //!
@@ -87,8 +85,8 @@
 //! | Start the services once with `--allow-data-loss`. | They remove the mark, and serve what is left. While they have this option, they only log a loss. |
 //! | If a stream is gone, start them once with `--create-streams`. | Its service begins empty. |
 //!
-//! - The requests that are in progress when a service notices the loss get error 11, but the damaged stream may
-//!   have stored their writes. If you accept the loss, these writes take effect.
+//! - A write that the damaged stream has stored while the service noticed the loss gets error 13. If you accept the
+//!   loss, that write takes effect.
 //! - An instance notices only the loss of records that it has written or seen since it started. So nobody notices
 //!   an older copy that is restored while no instance runs.
 
@@ -106,7 +104,6 @@ mod serve;
 #[cfg(test)]
 mod tests;
 mod tso;
-mod version;
 
 use std::borrow::Cow;
 use std::pin::pin;
@@ -256,7 +253,6 @@ impl Services {
         options: &Options,
     ) -> Result<Services> {
         let client = &nats.client;
-        version::check(client, options)?;
         let refusals = nats.refusals();
         let (stop, stopped) = watch::channel(false);
         let mut serving = JoinSet::new();

@@ -21,7 +21,7 @@ pub(crate) struct Options {
     #[arg(long, value_name = "SIZE", value_parser = size)]
     pub(crate) max_bytes: Option<i64>,
 
-    /// Accept a server or a stream that can lose acknowledged writes, or has lost some
+    /// Accept a stream that can lose acknowledged writes, or has lost some
     #[arg(long)]
     pub(crate) allow_data_loss: bool,
 

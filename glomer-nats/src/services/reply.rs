@@ -18,6 +18,14 @@ pub(super) fn outcome_unknown(why: &str) -> String {
     error(0, &format!("the outcome is unknown: {why}"))
 }
 
+/// Returns the error for a change that is stored in a stream which has lost writes.
+pub(super) fn stored_after_loss(loss: &str) -> String {
+    error(
+        13,
+        &format!("this write takes effect only if you accept a loss: {loss}"),
+    )
+}
+
 /// Returns an error if a record cannot contain the value.
 pub(super) fn value_too_long(value: &Json, max_value: usize) -> Option<String> {
     let length = value.text().len();

@@ -30,7 +30,8 @@ impl<L: Log> Timestamps<L> {
                 Appended::At(sequence) => {
                     return json!({"type": "ts_ok", "ts": sequence - 1}).to_string();
                 }
-                Appended::Forbidden(why) => return unavailable(&why),
+                // A timestamp that nobody gets has no effect.
+                Appended::Forbidden(why) | Appended::AfterLoss(why) => return unavailable(&why),
                 Appended::Unknown(why) | Appended::Refused(why) => why,
                 Appended::Conflict(_) => "another append is in flight".to_owned(),
             };

@@ -48,11 +48,11 @@ fn a_node_that_does_not_run_is_an_error_with_its_name() {
 
 #[test]
 fn an_outdated_server_is_rejected_with_its_version() {
-    let info = r#"{"server_id": "x", "version": "2.10.22", "max_payload": 1048576}"#;
+    let info = r#"{"server_id": "x", "version": "2.15.0", "max_payload": 1048576}"#;
     let url = fake_server(info);
     let output = Output::run(&["call", "n1", r#"{"type":"read"}"#, "--server", &url]);
     assert_eq!(output.code, 1, "{output:?}");
-    let expected = "is nats-server 2.10.22, but 2.10.23 or later is required";
+    let expected = "is nats-server 2.15.0, but 2.15.1 or later is required";
     assert!(output.stderr.contains(expected), "{output:?}");
 }
 

@@ -78,7 +78,9 @@ async fn each_service_refuses_requests_until_its_loss_is_accepted() {
         lose_a_write(&client, service).await;
         // This append brings the stream back to its old end, so no later look could notice the loss.
         let noticing = write(&client, service).await;
-        assert_eq!(noticing["code"], 11, "{service}: {noticing}");
+        // The stream has stored that write, so a definite error would be wrong.
+        let code = if service == "lin-tso" { 11 } else { 13 };
+        assert_eq!(noticing["code"], code, "{service}: {noticing}");
         wait_for_mark(&client, service).await;
         assert_refused(&write(&client, service).await);
         first.prints(&format!(

@@ -34,4 +34,3 @@ mod stored;
 mod support;
 mod tls;
 mod up;
-mod versions;

@@ -241,6 +241,33 @@ fn up_ends_with_its_own_server() {
 }
 
 #[test]
+fn each_node_starts_in_its_own_disk_folder() {
+    if Server::program().is_none() {
+        return;
+    }
+    // The program and the disk have relative paths.
+    let dir = TempDir::new().unwrap();
+    let wrapper = format!("#!/bin/sh\nexec python3 '{}'\n", PLAIN[1]);
+    glomer_test_support::write_executable(dir.path().join("node"), wrapper);
+    let mut command = glomer_nats(&["up", "--nodes", "2", "--", "./node"]);
+    command.current_dir(&dir).env("GLOMER_DISK", "kept");
+    let up = Running::spawn(command);
+
+    for node in ["n1", "n2"] {
+        let call = Output::run(&[
+            "call",
+            node,
+            r#"{"type": "note"}"#,
+            "--server",
+            &server_url(&up),
+        ]);
+        assert_eq!(call.code, 0, "{call:?}");
+        let notes = dir.path().join(format!("kept/{node}.disk/notes"));
+        assert_eq!(fs::read_to_string(notes).unwrap(), node);
+    }
+}
+
+#[test]
 fn up_keeps_the_data_of_nodes_and_services_below_glomer_disk() {
     if Server::program().is_none() {
         return;

@@ -22,6 +22,11 @@ for line in sys.stdin:
             print(sys.argv[2], file=getattr(sys, sys.argv[1]), flush=True)
     elif kind == "disk":
         reply["files"] = os.listdir(os.environ["GLOMER_DISK"])
+    elif kind == "note":
+        with open("notes", "a+") as notes:
+            notes.write(me)
+            notes.seek(0)
+            reply["notes"] = notes.read()
     elif kind == "add":
         # Count here, and in each node that gets the message from this one.
         counter += 1
