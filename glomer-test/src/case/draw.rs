@@ -77,7 +77,6 @@ impl Case {
                 None
             },
             node_count: if self.swarm { None } else { self.node_count },
-            min_nodes: None,
             rules: Rules {
                 drew_latency: drawn.latency.is_some(),
                 ..self.rules
@@ -169,6 +168,21 @@ impl Case {
         Some((NemesisTiming::Shared, settings.long_outage(plan)?))
     }
 
+    /// Returns how many of these nodes a smaller cluster must have. It consists of the first names, so it needs all
+    /// up to the last spared one. Otherwise, a node that faults target would inherit the role of a trusted one.
+    pub(crate) fn fewest_nodes(&self, nodes: &[String], default: usize) -> usize {
+        let is_spared = |node: &String| {
+            self.spare
+                .iter()
+                .flatten()
+                .any(|spared| spared.node == *node)
+        };
+        let with_spared = nodes.iter().rposition(is_spared).map_or(0, |last| last + 1);
+        self.min_nodes
+            .unwrap_or(default)
+            .clamp(with_spared, nodes.len())
+    }
+
     /// Draws the nodes of a swarm, and its given rate, latency and interval. Removes the other nodes from the plan.
     fn draw_below_limits(&self, plan: &mut Plan) -> Case {
         let rng = |name: &str| Rng::named(plan.seed, &["swarm", name]);
@@ -176,13 +190,7 @@ impl Case {
         let max = setting.nodes.len();
         // A majority of fewer than three nodes cannot spare one.
         let usual_min = if setting.requires_failover { 3 } else { 1 };
-        let is_spared = |node: &String| plan.spared.iter().any(|spared| spared.node == *node);
-        let with_spared = setting
-            .nodes
-            .iter()
-            .rposition(is_spared)
-            .map_or(0, |last| last + 1);
-        let min = self.min_nodes.unwrap_or(usual_min).clamp(with_spared, max);
+        let min = self.fewest_nodes(&setting.nodes, usual_min);
         let count = min + rng("nodes").below((max + 1 - min) as u64) as usize;
         setting.nodes.truncate(count);
         setting.concurrency = (setting.concurrency * setting.client_nodes().len())

@@ -53,13 +53,12 @@ impl Case {
         let has_latency = self.latency.is_some()
             || !plan.latency.mean().is_zero()
             || self.rules.role == Role::Search;
-        let rules: [Rule; 5] = [
+        let rules: [Rule; 4] = [
             (
                 given!(self: nemesis_interval, nemesis_targets, nemesis_timing),
                 self.nemesis.is_none() && !is_replay,
                 without("nemesis"),
             ),
-            (given!(self: min_nodes), !self.swarm, without("swarm")),
             (given!(self: latency_dist), !has_latency, without("latency")),
             (
                 given!(self: consistency_models),

@@ -74,7 +74,7 @@ table! {
     // text, what a replay does with it, and how it changes the plan. A row sees the changes of those above it.
     nodes: Vec<String>, NAMES, Size, |plan, value| plan.setting.nodes = value;
     node_count: usize, NODE_COUNT, Size, |plan, value| plan.setting.nodes = numbered_nodes(0..value);
-    min_nodes: usize, NODE_COUNT, Size;
+    min_nodes: usize, NODE_COUNT, Applies;
     client_nodes: Vec<String>, NAMES, Applies, |plan, value| plan.setting.named_client_nodes = Some(value);
     concurrency: Concurrency, parsed(), Size, |plan, value| plan.setting.concurrency = value.total(plan.setting.client_nodes().len());
     time_limit: Duration, SECONDS, Size, |plan, value| plan.time_limit = value;

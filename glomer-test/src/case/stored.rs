@@ -77,7 +77,6 @@ impl Case {
         Case {
             nodes: None,
             node_count: None,
-            min_nodes: None,
             concurrency: None,
             time_limit: None,
             ..self

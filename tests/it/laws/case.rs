@@ -199,7 +199,7 @@ impl Case {
         }
     }
 
-    /// Spares the last node. A planted bug may need a fault there.
+    /// Spares the last node. With a planted bug, shrinking must then keep all nodes.
     fn draw_spared_node(&mut self) {
         let rng = &Rng::named(self.seed, &["spare"]);
         let faults = self.get("nemesis").unwrap_or_default().split(',');
@@ -207,8 +207,7 @@ impl Case {
             .filter(|fault| ["kill", "pause", "skew"].contains(fault))
             .collect();
         if let (Some(fault), [_, .., last]) = (rng.choose(&faults), &self.nodes[..])
-            && !self.is_wrong()
-            && rng.chance(0.3)
+            && rng.chance(if self.is_wrong() { 0.5 } else { 0.3 })
         {
             let spared = if rng.chance(0.5) {
                 format!("{fault}={last}")
@@ -441,7 +440,8 @@ impl Case {
                 "1h 3600",
             );
         }
-        if self.has("swarm") && Rng::named(self.seed, &["min nodes"]).chance(0.6) {
+        if Rng::named(self.seed, &["min nodes"]).chance(if self.has("swarm") { 0.6 } else { 0.15 })
+        {
             self.set("min-nodes", self.nodes.len().min(3));
         }
         if self.way == Way::Test {

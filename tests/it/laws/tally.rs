@@ -61,7 +61,7 @@ checks! {
     12: HarmlessFaultChangesNothing;
     13: TestAgreesWithCommand JobsChangeNothing;
     14: TwoBugsAreTwoKinds;
-    15: PassHadFailovers OwnerIsNamed PassHadPowerLoss MemoryFailsPowerLoss;
+    15: PassHadFailovers OwnerIsNamed PassHadPowerLoss MemoryFailsPowerLoss SmallestRunKeepsNodes;
     16: NamesKeepVerdict;
     18: DelayKeepsVerdict PauseKeepsVerdict;
     19: AdvisedOptionExists;

@@ -159,6 +159,33 @@ fn a_swarm_keeps_its_spared_nodes_and_shrinking_its_minimum() {
 }
 
 #[test]
+fn shrinking_keeps_the_spared_nodes_and_the_minimum_without_a_swarm() {
+    let failing = echoes().nodes(6).judge(|_| panic!("any run fails"));
+    let smallest = |test: Test| test.run::<Echoing>().smallest().unwrap().schedule.clone();
+    assert_eq!(smallest(failing.clone()).nodes.len(), 1);
+    assert_eq!(
+        smallest(failing.clone().nemesis(Kill).spare("n4"))
+            .nodes
+            .len(),
+        5
+    );
+
+    // The schedule has the minimum, so that shrinking a stored run keeps it, too.
+    let whole = failing
+        .clone()
+        .min_nodes(4)
+        .shrink(secs(0))
+        .run::<Echoing>();
+    let whole = whole.refused().unwrap().run.schedule.clone();
+    let replay = Test::new(glomer_test::workloads::Echo)
+        .schedule(whole)
+        .judge(|_| panic!("any run fails"));
+    for test in [failing.min_nodes(4), replay] {
+        assert_eq!(smallest(test).nodes.len(), 4);
+    }
+}
+
+#[test]
 fn a_setting_without_an_effect_is_refused() {
     for (test, cause) in [
         (echoes().nemesis(Kill).spare("n7"), "`n7` does not exist"),
@@ -170,7 +197,7 @@ fn a_setting_without_an_effect_is_refused() {
             echoes().nemesis(Partition).spare("n0"),
             "no fault of the run targets nodes",
         ),
-        (echoes().min_nodes(2), "without `swarm`"),
+        (echoes().min_nodes(4), "at most 3"),
         (echoes().swarm().min_nodes(4), "at most 3"),
     ] {
         let panic = catch_unwind(AssertUnwindSafe(|| test.run::<Echoing>())).unwrap_err();

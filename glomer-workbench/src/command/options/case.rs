@@ -305,7 +305,7 @@ pub struct CaseOptions {
     #[arg(help_heading = "Faults", hide_short_help = true)]
     pub recovery_time: Option<Duration>,
 
-    /// Smallest number of nodes that --swarm draws
+    /// Smallest number of nodes that shrinking leaves, and that --swarm draws
     ///
     /// Default: 1, or 3 with --require-failover.
     #[arg(long, value_name = "NUM", value_parser = forms::NODE_COUNT.read)]

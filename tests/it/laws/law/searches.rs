@@ -68,7 +68,7 @@ fn check_test(trial: &Trial<'_>, tally: &mut Tally) {
     case.set("clock", "virtual");
     case.set("delivery", trial.case.get("delivery").unwrap_or("on-time"));
     case.set("jobs", pick(&trial.rng("jobs"), "1 2 3"));
-    // A test that keeps going still stores only its first failure.
+    // A test that keeps going stores only the first failure of each kind.
     case.options.remove("keep-going");
     case.set("until-failure", "");
     case.set("no-shrink", "");

@@ -18,6 +18,7 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
             || outcome.shown(),
         );
     }
+    check_smallest_cluster(trial, tally);
     if case.way != Way::Run {
         return;
     }
@@ -49,6 +50,23 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
         );
     }
     check_memory(trial, tally);
+}
+
+/// In a smaller cluster, a node that faults target might inherit the role of the spared one, which is the last.
+fn check_smallest_cluster(trial: &Trial<'_>, tally: &mut Tally) {
+    let Trial { case, outcome, .. } = trial;
+    let needed = match case.get("min-nodes") {
+        _ if case.has("spare") => case.nodes.len(),
+        Some(count) => count.parse().unwrap(),
+        None => return,
+    };
+    for smallest in outcome.runs.iter().flat_map(|run| &run.smallest) {
+        tally.check(
+            Check::SmallestRunKeepsNodes,
+            smallest.nodes.len() >= needed,
+            || outcome.shown(),
+        );
+    }
 }
 
 /// Kills a witness that keeps its data in memory. Without operations, only the crash of all nodes can expose it.
