@@ -86,6 +86,9 @@ def on_request(reply):
         turn["state"] = str(requests) * 50_000_000
     elif way == "escaped-states" and requests <= 8:
         turn["state"] = chr(requests % 2 + 1) * 4_000_000
+    elif way.startswith("changes-"):
+        turn["state"] = json.dumps({"left": {str(key): requests % 10 for key in range(int(way[8:]))}})
+        reply["echo"] = "wrong" if requests % 200 == 0 else reply["echo"]
     elif way == "cases":
         turn["sometimes"] = {f"{me} {requests} {MB}": True}
     elif way == "options":

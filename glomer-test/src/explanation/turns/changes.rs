@@ -1,6 +1,6 @@
 //! Finds what a step changed in the text of a state.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 use crate::explanation::differences::{CONTEXT, DEPTH, Group, joined};
 
@@ -38,6 +38,18 @@ pub(super) fn changes(before: &str, after: &str) -> Vec<FieldChange> {
         .map(|group| format!("{}}}", group.start));
     finder.compare("", "", [empty.as_deref().unwrap_or(before), after], DEPTH);
     finder.found
+}
+
+/// Keeps at most `max` changes. The first one of each field and kind has priority, so that a large map hides no other field.
+pub(super) fn truncated(changes: Vec<FieldChange>, max: usize) -> Vec<FieldChange> {
+    if changes.len() <= max {
+        return changes;
+    }
+    let mut seen = HashSet::new();
+    let (first, further): (Vec<_>, Vec<_>) = changes
+        .into_iter()
+        .partition(|change| seen.insert((change.field.clone(), change.kind.clone())));
+    first.into_iter().chain(further).take(max).collect()
 }
 
 struct Finder {

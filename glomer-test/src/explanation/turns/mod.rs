@@ -181,7 +181,7 @@ impl Turn {
                 .iter()
                 .map(|(path, values)| (short_path(path), values.each_ref().map(short)))
                 .collect(),
-            more_changes: self.changes.len() - changes.len(),
+            more_changes: self.more_changes + self.changes.len() - changes.len(),
             sent,
             log: first_line.into_iter().collect(),
             ..*self

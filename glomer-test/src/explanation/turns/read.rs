@@ -8,13 +8,17 @@ use glomer_engine::internal::engine::sightings::{AfterStep, Seen, Sighting};
 use glomer_engine::internal::engine::steps::Step;
 use glomer_runtime::internal::{StepEnd, StepInput};
 
-use super::changes::{ChangeKind, changes};
+use super::changes::{ChangeKind, changes, truncated};
 use super::{Input, Quote, Turn};
 use crate::explanation::index::Index;
 use crate::explanation::index::content::{content, data};
 use crate::explanation::index::journal_body::JournalBody;
 use crate::trace::topics::Relevance;
 use crate::trace::{Message, Trace};
+
+/// Maximum number of changes of one step, and of all steps together. Each takes about 400 bytes in a report.
+const MAX_STEP_CHANGES: usize = 100;
+const MAX_CHANGES: usize = 300_000;
 
 /// A turn, with what its choice needs to know.
 pub(crate) struct ReadTurn {
@@ -38,7 +42,8 @@ pub(crate) fn turns(replay: &Run, index: &Index<'_>) -> Vec<ReadTurn> {
     sightings.sort_by_key(|sighting| sighting.time);
 
     let mut turns = Vec::new();
-    for Sighting { time, node, seen } in sightings {
+    let mut room = MAX_CHANGES;
+    for (index, Sighting { time, node, seen }) in sightings.iter().enumerate() {
         let node = replay.schedule.nodes[*node].as_str();
         match seen {
             Seen::Restart if *time >= 0 => reader.restarting.extend([node]),
@@ -52,7 +57,12 @@ pub(crate) fn turns(replay: &Run, index: &Index<'_>) -> Vec<ReadTurn> {
                         .cloned()
                         .unwrap_or_default(),
                 };
-                turns.push(reader.turn(*time, node, step, after));
+
+                // The last steps matter most, so each step leaves an equal share to the later ones.
+                let share = room / (sightings.len() - index);
+                let read = reader.turn(*time, node, step, after, share.min(MAX_STEP_CHANGES));
+                room -= read.turn.changes.len();
+                turns.push(read);
             }
             _ => {}
         }
@@ -123,7 +133,14 @@ struct Reader<'a> {
 }
 
 impl<'a> Reader<'a> {
-    fn turn(&mut self, time: i64, node: &'a str, step: Step, after: &'a AfterStep) -> ReadTurn {
+    fn turn(
+        &mut self,
+        time: i64,
+        node: &'a str,
+        step: Step,
+        after: &'a AfterStep,
+        max_changes: usize,
+    ) -> ReadTurn {
         let state = after.state.as_deref();
         // A program that reports no steps restarts with its first one, even if it shows its state later.
         let is_restart =
@@ -144,7 +161,8 @@ impl<'a> Reader<'a> {
         let changed = state.map_or(Vec::new(), |state| {
             changes(self.states.insert(node, state).unwrap_or_default(), state)
         });
-        let (changes, kinds) = changed
+        let more_changes = changed.len().saturating_sub(max_changes);
+        let (changes, kinds) = truncated(changed, max_changes)
             .into_iter()
             .map(|change| ((change.path, change.values), (change.field, change.kind)))
             .unzip();
@@ -157,7 +175,7 @@ impl<'a> Reader<'a> {
             input,
             timer: timer.as_ref().map(|body| body.kind.clone() + &data(body)),
             changes,
-            more_changes: 0,
+            more_changes,
             sent: sent
                 .map(|message| quote(message, &message.sent.dest))
                 .collect(),

@@ -14,6 +14,7 @@ mod fault_words;
 mod final_phase;
 mod foreign;
 mod inside_turns;
+mod large_steps;
 mod links;
 mod looking;
 mod pauses;

@@ -290,6 +290,22 @@ fn services_neither_store_nor_send_without_a_limit() {
 
 #[test]
 #[ignore = "slow"]
+fn steps_that_change_many_entries_are_bounded() {
+    for (way, rate) in [("changes-2000", 40), ("changes-100", 300)] {
+        let dir = run(
+            way,
+            PROTOCOL,
+            &format!("--rate {rate} --no-shrink"),
+            1,
+            "wrong",
+        );
+        let steps = fs::read_to_string(dir.path().join("store/latest/steps.txt")).unwrap();
+        assert!(steps.contains("more changes"));
+    }
+}
+
+#[test]
+#[ignore = "slow"]
 fn large_states_are_left_out_or_name_their_limit() {
     run("states", PROTOCOL, "", 0, "looks good");
     run(
