@@ -1,7 +1,7 @@
 //! `steps.txt` and `steps.jsonl.gz`: all steps of a failed run, one on each line, for people and for programs.
 
 use std::fs::File;
-use std::io::{self, BufRead, BufReader, BufWriter, Read, Write};
+use std::io::{self, BufRead, BufReader, BufWriter, ErrorKind, Read, Write};
 use std::path::Path;
 
 use flate2::Compression;
@@ -46,20 +46,37 @@ pub(super) fn write(dir: &Path, steps: &[Turn]) -> io::Result<()> {
 /// Reads the steps of the run in `dir`. A run without the file has none.
 ///
 /// # Errors
-/// If the file is damaged or of a newer version. The error names the file.
+/// If the file is damaged or of a newer version. The error names the file. Only damage has the kind `InvalidData`.
 pub fn read(dir: &Path) -> io::Result<Vec<Turn>> {
     if !folder::has_file(dir, DATA)? {
         return Ok(Vec::new());
     }
     let path = dir.join(DATA);
-    let read = File::open(&path).and_then(|file| {
-        let mut lines = BufReader::new(GzDecoder::new(file).take(MAX_BYTES)).lines();
-        version::check(&lines.next().transpose()?.unwrap_or_default(), VERSION)?;
-        lines
-            .map(|line| Ok(serde_json::from_str(&line?)?))
-            .collect()
-    });
-    read.map_err(folder::with_path(&path))
+    File::open(&path)
+        .and_then(read_lines)
+        .map_err(folder::with_path(&path))
+}
+
+fn read_lines(file: File) -> io::Result<Vec<Turn>> {
+    let mut steps = Vec::new();
+    let lines = BufReader::new(GzDecoder::new(file).take(MAX_BYTES)).lines();
+    for (line, number) in lines.zip(1..) {
+        let damaged = || {
+            let text = format!("line {number}: the file is truncated or damaged");
+            io::Error::new(ErrorKind::InvalidData, text)
+        };
+        let line = line.map_err(|_| damaged())?;
+        if number > 1 {
+            steps.push(serde_json::from_str(&line).map_err(|_| damaged())?);
+        } else if let Err(error) = version::check(&line, VERSION) {
+            return Err(if error.is_data() {
+                io::Error::other(error)
+            } else {
+                damaged()
+            });
+        }
+    }
+    Ok(steps)
 }
 
 /// Returns the line of a failure that names the steps of the run in `dir`, if it has any.

@@ -120,4 +120,24 @@ fn stored_steps_give_the_lines_that_their_version_wrote() {
     write.args(["-c", newer]).current_dir(sandbox.dir());
     assert!(write.status().unwrap().success());
     sandbox.expect("explain store/smallest --steps", 255, "version 2");
+    sandbox.expect("check store/smallest", 255, "version 2");
+}
+
+#[test]
+fn damaged_steps_do_not_block_the_verdict() {
+    let file = "store/smallest/steps.jsonl.gz";
+    for damage in [
+        format!("head -c 100 {file} > part && mv part {file}"),
+        format!(": > {file}"),
+        format!("(gzip -dc < {file} | head -n 2; echo '{{') | gzip > part && mv part {file}"),
+    ] {
+        let sandbox = unpack("steps-1/runs");
+        let mut write = Command::new("sh");
+        write.args(["-c", &damage]).current_dir(sandbox.dir());
+        assert!(write.status().unwrap().success());
+
+        sandbox.expect("check store/smallest", 1, "steps are left out");
+        sandbox.expect("explain store/smallest", 1, "steps are left out");
+        sandbox.expect("explain store/smallest --steps", 255, "damaged");
+    }
 }

@@ -166,7 +166,16 @@ fn load_folder(folder: Folder<'_>, workload: Option<&str>) -> io::Result<StoredR
     inquiry.notes = notes;
     inquiry.original_passes_maelstrom = seen.original_passes_maelstrom;
     inquiry.experiments = summary.experiments();
-    inquiry.experiments.all_turns = steps::read(dir)?.into();
+    match steps::read(dir) {
+        Ok(steps) => inquiry.experiments.all_turns = steps.into(),
+        // No verdict depends on the steps.
+        Err(error) if error.kind() == io::ErrorKind::InvalidData => {
+            stored
+                .warnings
+                .push(format!("The steps are left out: {error}"));
+        }
+        Err(error) => return Err(error),
+    }
     inquiry.remedy =
         (summary.remedy.as_ref()).and_then(|text| SavingChange::named(&inquiry.trial, text));
     let mut report = Report::new(inquiry);
