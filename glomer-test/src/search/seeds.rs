@@ -49,7 +49,8 @@ impl<'a> Search<'a> {
         locked(&self.summary)
     }
 
-    /// Runs the inputs at these ascending indices. Returns the run that ended the search early, if any.
+    /// Runs the inputs at these ascending indices. Returns the run that ended the search early, if any. The events of
+    /// that run come on the thread of the caller.
     ///
     /// # Errors
     /// If an input is wrong, a run cannot take place, or the listener fails.
@@ -114,21 +115,6 @@ impl<'a> Search<'a> {
             Threads::New(count) => find_first_on(count, indices, run).map(|(_, last)| last),
         };
         last.transpose()
-    }
-
-    /// Adds the runs at these indices to the summary, and neither shrinks nor explains those that fail.
-    ///
-    /// # Errors
-    /// If an input is wrong, or a run cannot take place.
-    pub(crate) fn count_failures(
-        &mut self,
-        indices: impl Iterator<Item = u64> + Send,
-        inputs: &Inputs<'_>,
-    ) -> io::Result<()> {
-        self.ends_with = &|_| false;
-        self.shown_per_kind = 0;
-        self.lab.shrink_limit = None;
-        self.run(indices, inputs, &mut |_| Ok(())).map(drop)
     }
 
     /// Treats a run that the caller has made as the only run of the search.

@@ -401,7 +401,8 @@ impl Test {
     }
 
     /// Runs all seeds, even after a failure, and then says how many runs failed, by kind. That rate shows whether a
-    /// change has made a bug rarer. Only the first failure is shrunk and explained.
+    /// change has made a bug rarer. The test stores and prints the first failure of each kind at once, but shrinks
+    /// only the very first one.
     ///
     /// The environment variable `GLOMER_KEEP_GOING=1` has the same effect.
     #[doc(alias = "no_fail_fast")]
@@ -418,8 +419,8 @@ impl Test {
         self
     }
 
-    /// Sets the smallest number of nodes that a [`swarm`](Test::swarm) draws, and that shrinking leaves. Default: 1, or
-    /// 3 if the test requires failover.
+    /// Sets the smallest number of nodes that shrinking leaves, and that a [`swarm`](Test::swarm) draws. Both also keep
+    /// all nodes up to the last [spared](Test::spare) one. Default: 1, or 3 if the test requires failover.
     pub fn min_nodes(mut self, count: usize) -> Test {
         self.case.min_nodes = Some(count.max(1));
         self

@@ -196,7 +196,7 @@ impl Test {
             // The lists with one more deviation, by the indices of the runs that they follow from.
             let mut next: BTreeMap<u64, Vec<Vec<Deviation>>> = BTreeMap::new();
             let ended = search.run(0..level.len() as u64, &inputs, &mut |event| {
-                status.show(&event);
+                status.show(&event, &search);
                 if let Event::Judged(run) = event
                     && left > 0
                 {

@@ -5,6 +5,7 @@ mod builder;
 mod progress;
 mod run;
 
+mod early_reports;
 mod exhaustive;
 mod keep;
 mod nodes;

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt::{self, Write};
 use std::panic::{self, Location};
+use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
 use std::{env, io, thread};
@@ -53,6 +54,8 @@ pub struct Tests {
     pub(super) strength: Option<Strength>,
     /// Whether the test has run all its seeds, even after a failure.
     pub(super) has_kept_going: bool,
+    /// Whether the environment chose the seeds. Other processes may then run the same test with other seeds.
+    pub(super) is_shard: bool,
     pub(super) refused: Option<Box<Tested>>,
     /// The result of shrinking, if the test tried it.
     pub(super) shrunk: Option<Box<Smallest<Tested>>>,
@@ -194,11 +197,17 @@ impl Tests {
         let found = smallest
             .as_ref()
             .and_then(|smallest| smallest.as_ref().ok());
-        let report = stored_run::store(|dir| stored_run::write(dir, whole, found));
+        let report = stored_run::store(self.folder(whole).as_deref(), |dir| {
+            stored_run::write(dir, whole, found)
+        });
         let terminal = terminal_size_of(io::stderr()).map(|(Width(columns), _)| columns.into());
         let describe = |width| self.failure(whole, smallest, &report, width);
         let fitted = terminal.map(|width| describe(width).within(Some(width)));
         (describe(WIDTH).to_string(), fitted)
+    }
+
+    fn folder(&self, whole: &Report) -> Option<PathBuf> {
+        stored_run::folder(self.is_shard.then_some(whole.seed))
     }
 
     /// Describes the failure of the test, with diagrams of this width.
@@ -292,7 +301,7 @@ impl Tests {
         if whole.rules.tries_neighbours || !whole.is_worth_keeping() {
             return None;
         }
-        let schedule = stored_run::smallest_schedule()?;
+        let schedule = stored_run::smallest_schedule(&self.folder(whole)?)?;
         let kept = KeptSchedule::new(&schedule, &env::current_dir().ok()?);
         Some(self.recipe.advice(whole, &kept))
     }

@@ -1,6 +1,7 @@
 //! Runs a test once for each seed.
 
-use std::sync::Arc;
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use glomer_engine::faults::schedule::Schedule;
@@ -9,13 +10,15 @@ use glomer_runtime::Init;
 use glomer_runtime::internal::chosen_seed;
 use glomer_runtime::sim::{Latency, Program};
 
+use super::early_reports::EarlyReports;
 use super::keep::{Recipe, StateType};
 use super::nodes::{InProcess, NewPrograms};
 use super::status::Status;
 use super::variables::Variables;
 use super::{Test, Tests};
 use crate::case::{Case, DeliveryOrder, NEIGHBOURS, Style, numbered_nodes};
-use crate::inquiry::Lab;
+use crate::inquiry::{Lab, locked};
+use crate::judge::Trial;
 use crate::report::Report;
 use crate::report::summary::Summary;
 use crate::search::{Inputs, Investigation, Search, Seeds, Threads};
@@ -114,8 +117,14 @@ impl Test {
         }
         let mut tests = match self.deviations {
             Some(deviations) => self.explore(lab, &nodes.status, case, seeds.at(0), deviations)?,
-            None => self.search(lab, &nodes.status, &case, &seeds, keeps_going)?,
+            None => {
+                let is_long = keeps_going || variables.of_seeds().next().is_some();
+                let reports =
+                    is_long.then(|| EarlyReports::new(&nodes.status, variables.has_seeds()));
+                self.search(lab, &nodes.status, reports, &case, &seeds, keeps_going)?
+            }
         };
+        tests.is_shard = variables.has_seeds();
         tests.warnings.splice(0..0, warnings);
         tests.is_single_replay = self.schedule_file.is_some()
             && !self.case.rules.tries_neighbours
@@ -224,12 +233,16 @@ impl Test {
         &self,
         lab: Lab<'_>,
         status: &Status,
+        mut reports: Option<EarlyReports<'_>>,
         case: &Case,
         seeds: &Seeds,
         keeps_going: bool,
     ) -> Result<Tests, String> {
         let chosen = chosen_seed();
         let keeps_going = keeps_going && chosen.is_none();
+        let kinds = Mutex::new(BTreeSet::new());
+        let is_new_failure =
+            |trial: &Trial| trial.has_failed() && locked(&kinds).insert(trial.identity());
         let mut search = match chosen {
             Some(_) => Search::new(lab, Threads::This, Summary::partial()),
             None => {
@@ -245,33 +258,44 @@ impl Test {
             }
         };
 
-        // Correct nodes have inconclusive runs, and so do nodes that refuse everything.
-        let continues = |index: &u64| {
-            chosen.is_none() || *index == 0 || search.summary().tally.shortfall().is_some()
-        };
-        let indices = seeds.in_time();
+        if keeps_going {
+            search.ends_with = &is_new_failure;
+            search.shown_per_kind = 1;
+        }
+
         let inputs = |index: u64| {
             let (case, mut plan) = case.of_seed(&self.workload, seeds.at(index))?;
             // Only `judge` sees the history of a valid run.
             plan.experiment.truncates_history = self.checks.is_empty();
             Ok((case, plan))
         };
-        let last = search.run(
-            indices.clone().take_while(continues),
-            &inputs,
-            &mut |event| {
-                status.show(&event);
+        let indices = seeds.in_time();
+        let mut run_from = |search: &Search<'_>, first: u64| {
+            // Correct nodes have inconclusive runs, and so do nodes that refuse everything.
+            let continues = |index: &u64| {
+                chosen.is_none() || *index == 0 || search.summary().tally.shortfall().is_some()
+            };
+            let rest = indices.clone().skip_while(|index| *index < first);
+            let last = search.run(rest.take_while(continues), &inputs, &mut |event| {
+                status.show(&event, search);
+                if let Some(reports) = &mut reports {
+                    reports.follow(&event);
+                }
                 Ok(())
-            },
-        );
-        let last = last.map_err(|error| error.to_string())?;
+            });
+            last.map_err(|error| error.to_string())
+        };
+        let last = run_from(&search, 0)?;
 
         let mut strength = None;
         if keeps_going && let Some(last) = &last {
-            let later = indices.skip_while(|index| *index <= last.index);
-            search
-                .count_failures(later, &inputs)
-                .map_err(|error| error.to_string())?;
+            search.lab.shrink_limit = None;
+            let mut next = last.index + 1;
+            while let Some(further) = run_from(&search, next)?
+                && further.of_its_kind == 1
+            {
+                next = further.index + 1;
+            }
         } else if chosen.is_none() {
             strength = search
                 .strength(case, last.as_ref(), seeds.indices(), &inputs)
@@ -338,6 +362,7 @@ impl Test {
             recipe: Recipe::new(self),
             strength: None,
             has_kept_going: false,
+            is_shard: false,
             refused: None,
             shrunk: None,
             is_read: false.into(),

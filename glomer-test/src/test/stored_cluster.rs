@@ -32,7 +32,12 @@ use crate::stored::page_input::ReportInput;
 use crate::stored::summary::RunSummary;
 use crate::stored::{save, stand_in};
 
-inventory::submit! { FailureReport(|failed| Some(stored_run::store(|dir| write(dir, failed).map(|()| dir.to_owned())))) }
+inventory::submit! {
+    FailureReport(|failed| {
+        let dir = stored_run::folder(None);
+        Some(stored_run::store(dir.as_deref(), |dir| write(dir, failed).map(|()| dir.to_owned())))
+    })
+}
 
 const KEEP_ALL: &str = "To keep all events, call `.record_all()` before `.start()`.";
 

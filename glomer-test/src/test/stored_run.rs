@@ -1,5 +1,6 @@
 //! Stores the run of a failed test in a folder beside the programs that Cargo built.
 
+use std::ffi::OsString;
 use std::io;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
@@ -28,16 +29,23 @@ pub fn is_installed() -> bool {
     files.any(|file| file.is_file() && file.mode() & 0o111 != 0)
 }
 
-/// Lets `fill` store runs in an empty folder for the test on this thread, and return the folder of the run that the
-/// failure explains. Returns the text that leads to its report, or says why it has none.
-pub(super) fn store(fill: impl FnOnce(&Path) -> io::Result<PathBuf>) -> String {
-    let Some(dir) = path_for_test(FOLDER) else {
+/// Returns the folder for a failure of the test on this thread. Its name has the seed, if one is given.
+pub(super) fn folder(seed: Option<u64>) -> Option<PathBuf> {
+    let mut dir = path_for_test(FOLDER)?.into_os_string();
+    dir.extend(seed.map(|seed| OsString::from(format!(".seed-{seed}"))));
+    Some(dir.into())
+}
+
+/// Lets `fill` store runs in `dir` after emptying it, and return the folder of the run that the failure explains.
+/// Returns the text that leads to its report, or says why it has none.
+pub(super) fn store(dir: Option<&Path>, fill: impl FnOnce(&Path) -> io::Result<PathBuf>) -> String {
+    let Some(dir) = dir else {
         return "The run has no report, because it is not on the thread of a #[test].".to_owned();
     };
-    let stored = folder::make_dir(&dir)
-        .and_then(|()| folder::make_empty_dir(&dir))
-        .and_then(|()| folder::mark_unfinished(&dir))
-        .and_then(|()| fill(&dir));
+    let stored = folder::make_dir(dir)
+        .and_then(|()| folder::make_empty_dir(dir))
+        .and_then(|()| folder::mark_unfinished(dir))
+        .and_then(|()| fill(dir));
     let dir = match stored {
         Ok(dir) => dir,
         Err(error) => return format!("The run has no report: {error}"),
@@ -56,9 +64,9 @@ pub(super) fn store(fill: impl FnOnce(&Path) -> io::Result<PathBuf>) -> String {
     }
 }
 
-/// Returns the stored schedule of the smallest run of the test on this thread.
-pub(super) fn smallest_schedule() -> Option<PathBuf> {
-    let file = path_for_test(FOLDER)?.join(SMALLEST).join(SCHEDULE);
+/// Returns the schedule of the smallest run in the folder of a failure.
+pub(super) fn smallest_schedule(dir: &Path) -> Option<PathBuf> {
+    let file = dir.join(SMALLEST).join(SCHEDULE);
     file.exists().then_some(file)
 }
 
@@ -68,29 +76,35 @@ pub(super) fn write(
     whole: &Report,
     smallest: Option<&Shrunk<Report>>,
 ) -> io::Result<PathBuf> {
-    let write = |dir: &Path, report: &Report, replay: Option<String>| {
-        let summary = RunSummary {
-            test_command: replay.clone(),
-            ..RunSummary::from_run(report, report.case.described(&report.plan))
-        };
-        save::report(
-            dir,
-            report,
-            &summary,
-            &replay.unwrap_or_default(),
-            None,
-            Files::All,
-        )
-    };
-    write(dir, whole, Some(command_for(whole.seed)))?;
-    let Some(smallest) = smallest else {
-        return Ok(dir.to_owned());
-    };
+    write_run(dir, whole, Some(command_for(whole.seed)))?;
+    match smallest {
+        Some(smallest) => add_smallest(dir, smallest),
+        None => Ok(dir.to_owned()),
+    }
+}
+
+/// Adds the smallest run to the run in `dir`. Returns its folder.
+pub(super) fn add_smallest(dir: &Path, smallest: &Shrunk<Report>) -> io::Result<PathBuf> {
     // The seed reproduces the whole run, whose messages have other numbers.
     let small = dir.join(SMALLEST);
-    write(&small, &smallest.outcome, None)?;
+    write_run(&small, &smallest.outcome, None)?;
     if let Some(pages) = PageWriter::registered() {
         (pages.link_smallest)(dir, &smallest.to_string())?;
     }
     Ok(small)
+}
+
+fn write_run(dir: &Path, report: &Report, replay: Option<String>) -> io::Result<()> {
+    let summary = RunSummary {
+        test_command: replay.clone(),
+        ..RunSummary::from_run(report, report.case.described(&report.plan))
+    };
+    save::report(
+        dir,
+        report,
+        &summary,
+        &replay.unwrap_or_default(),
+        None,
+        Files::All,
+    )
 }

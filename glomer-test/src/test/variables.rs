@@ -68,6 +68,11 @@ impl Variables {
         }
     }
 
+    /// Returns whether the first seed comes from the environment.
+    pub(super) fn has_seeds(&self) -> bool {
+        self.seeds.is_some()
+    }
+
     /// Returns the names of those variables that are set, and that choose the seeds of a search.
     pub(super) fn of_seeds(&self) -> impl Iterator<Item = &'static str> {
         let names = [self.seeds.map(|_| SEEDS), self.time.map(|_| SEARCH_TIME)];

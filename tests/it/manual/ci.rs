@@ -69,6 +69,21 @@ fn jobs() -> Vec<(String, Vec<String>)> {
 }
 
 #[test]
+fn the_nightly_job_of_the_manual_checks_as_much_as_cargo_test() {
+    let page = read("docs/how-to/steer-a-search.md");
+    let (_, workflow) = page.split_once("```yaml").unwrap();
+    let (workflow, _) = workflow.split_once("```").unwrap();
+    for needed in [
+        "CARGO_PROFILE_RELEASE_DEBUG_ASSERTIONS: true",
+        "CARGO_PROFILE_RELEASE_OVERFLOW_CHECKS: true",
+        "rustup toolchain install",
+        "timeout-minutes",
+    ] {
+        assert!(workflow.contains(needed), "{needed}");
+    }
+}
+
+#[test]
 fn each_job_has_paths_that_exist_and_runs_each_night() {
     let root = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
     let jobs = jobs();

@@ -1,8 +1,9 @@
 //! The environment steers the search of each test, and a test can count its failures.
 
 use std::collections::BTreeSet;
+use std::path::Path;
 use std::sync::Mutex;
-use std::thread;
+use std::{fs, thread};
 
 use glomer_runtime::prelude::*;
 use glomer_test::Test;
@@ -142,8 +143,114 @@ fn a_test_that_keeps_going_counts_each_failure_once_by_its_kind() {
     assert_eq!(rows, [["3", "3"], ["6", "4"]], "{text}");
 }
 
+/// Returns the seeds of the runs that the output of a test leads to.
+fn seeds_of_printed_runs(text: &str) -> Vec<u64> {
+    let folders = text
+        .lines()
+        .filter_map(|line| line.split_once("glomer explain "));
+    let seed = |(_, folder): (&str, &str)| {
+        let whole = Path::new(folder.trim_end_matches("/smallest"));
+        let schedule = fs::read(whole.join("schedule.json")).unwrap();
+        serde_json::from_slice::<Value>(&schedule).unwrap()["seed"]
+            .as_u64()
+            .unwrap()
+    };
+    folders.map(seed).collect()
+}
+
+#[test]
+fn a_test_that_keeps_going_stores_and_prints_each_kind_of_failure_at_once() {
+    // Without `--nocapture`.
+    let mut child = glomer_test_support::child("is_killed_after_failures");
+    let output = child.env("GLOMER_JOBS", "1").output().unwrap();
+    let text = glomer_test_support::stderr(&output);
+    assert_eq!(output.status.code(), Some(9), "{text}");
+    assert_eq!(seeds_of_printed_runs(&text), [1, 4], "{text}");
+    assert_eq!(
+        text.matches("child::is_killed_after_failures -- --include-ignored")
+            .count(),
+        2,
+        "{text}"
+    );
+}
+
+#[test]
+fn the_shards_of_a_test_keep_their_own_failures() {
+    let outputs =
+        ["10..20", "20..30"].map(|seeds| run("always_fails", &[("GLOMER_SEEDS", seeds)]).2);
+    // Each prints its run at once, and the smallest run at its end.
+    assert_eq!(
+        outputs.each_ref().map(|text| seeds_of_printed_runs(text)),
+        [[10, 10], [20, 20]]
+    );
+    assert!(
+        outputs[0].contains("seed-10/smallest/schedule.json"),
+        "{}",
+        outputs[0]
+    );
+}
+
+mod slow {
+    use std::io::{BufRead, BufReader};
+    use std::process::Stdio;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_long_search_prints_its_progress_to_a_pipe() {
+        let mut child = glomer_test_support::child("never_ends");
+        let child = child
+            .env("GLOMER_SEARCH_TIME", "5m")
+            .env("GLOMER_JOBS", "1");
+        let mut child = child
+            .stdout(Stdio::null())
+            .stderr(Stdio::piped())
+            .spawn()
+            .unwrap();
+        let mut lines = BufReader::new(child.stderr.take().unwrap()).lines();
+        let has_progress = lines.any(|line| line.unwrap().contains(" valid"));
+        child.kill().unwrap();
+        child.wait().unwrap();
+        assert!(has_progress);
+    }
+
+    mod child {
+        #[test]
+        #[ignore = "child"]
+        fn never_ends() {
+            super::super::echoes()
+                .run::<super::super::Echoing>()
+                .assert_valid();
+        }
+    }
+}
+
 mod child {
     use super::*;
+
+    #[test]
+    #[ignore = "child"]
+    fn is_killed_after_failures() {
+        let test = echoes()
+            .seeds([0, 1, 2, 4, 5, 9_000])
+            .keep_going()
+            .judge(|tested| {
+                assert!(![1, 2, 5].contains(&tested.seed), "one bug");
+                assert!(tested.seed != 4, "another bug");
+                if tested.seed == 9_000 {
+                    std::process::exit(9);
+                }
+            });
+        test.run::<Echoing>().assert_valid();
+    }
+
+    #[test]
+    #[ignore = "child"]
+    fn always_fails() {
+        echoes()
+            .judge(|_| panic!("a bug"))
+            .run::<Echoing>()
+            .assert_valid();
+    }
 
     fn print_seeds(test: Test) {
         let seeds = BTreeSet::from_iter(per_run::<Echoing, _>(test, |tested| tested.seed));

@@ -337,7 +337,7 @@ glomer = \"run --features command --example glomer --\"
 /// The part of the manifest that lets the command's build of the node share libraries with the tests.
 const SETTINGS: &str = r#"
 [package.metadata.glomer]
-# `glomer` builds the node with this profile. For long searches, use "release".
+# `glomer` builds the node with this profile. "release" is faster, but skips `debug_assert!` and overflow checks.
 profile = "dev"
 "#;
 
@@ -346,7 +346,7 @@ profile = "dev"
 /// An unoptimised runtime would save 24 s of processor time in the first build, but make challenge 3d
 /// take 9 s instead of 6 s after each edit.
 const PROFILE: &str = r#"
-# Tests simulate many seeds, which is slow without optimisation. For long searches, use `--release`.
+# Tests simulate many seeds, which is slow without optimisation.
 [profile.dev]
 opt-level = 1
 debug = "line-tables-only"
