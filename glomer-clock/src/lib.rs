@@ -67,6 +67,7 @@
 //! - A real-time signal without a handler ends its process with the status of `SIGKILL`.
 
 mod error;
+mod file_use;
 mod step;
 #[cfg(all(
     target_os = "linux",
@@ -86,6 +87,7 @@ use std::process::{Command, Stdio};
 use std::time::Duration;
 
 pub use error::Error;
+pub use file_use::{FileId, FileUse};
 pub use step::{Step, SyncScope};
 use tracer::Tracer;
 pub use turn::{GRID, Turn};
@@ -238,6 +240,12 @@ impl Program {
     /// they differ between runs with the same seed.
     pub fn new_ids(&self) -> &[u32] {
         self.0.new_ids()
+    }
+
+    /// Returns what the program has done with the first 10,000 regular files that it read, or opened for writing,
+    /// in that order.
+    pub fn file_uses(&mut self) -> Vec<FileUse> {
+        self.0.file_uses()
     }
 
     /// Returns why the same seed may not reproduce this run, or `None` if the run has been

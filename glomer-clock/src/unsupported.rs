@@ -6,7 +6,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use crate::{Error, Step, SyncScope, Turn};
+use crate::{Error, FileUse, Step, SyncScope, Turn};
 
 pub(crate) const IS_SUPPORTED: bool = false;
 
@@ -63,6 +63,10 @@ impl Tracer {
     }
 
     pub(crate) fn new_ids(&self) -> &[u32] {
+        match self.0 {}
+    }
+
+    pub(crate) fn file_uses(&mut self) -> Vec<FileUse> {
         match self.0 {}
     }
 

@@ -37,7 +37,7 @@ use nix::sys::ptrace;
 use nix::unistd::{Pid, getpgid};
 
 use crate::{Error, Turn};
-use calls::{Timers, WrittenFiles};
+use calls::{FileUses, Timers, WrittenFiles};
 use effort::Effort;
 use pipes::{Input, Output};
 use rng::Rng;
@@ -64,6 +64,7 @@ pub(crate) struct Tracer {
     processes: Vec<Process>,
     timers: Timers,
     written: WrittenFiles,
+    file_uses: FileUses,
     /// The numbers of the threads and child processes that began in this turn.
     new_ids: Vec<u32>,
     /// `None` unless the caller watches a folder.
@@ -120,7 +121,7 @@ pub(crate) struct Tracer {
 
 impl Tracer {
     pub(crate) fn begin(&mut self, now: Duration, input: &[u8]) {
-        self.written.look(self.now + self.wall_offset);
+        self.look_at_files();
         self.set_time(i64::try_from(now.as_nanos()).unwrap_or(i64::MAX / 4));
         if !input.is_empty() {
             self.active_at = self.began;

@@ -9,10 +9,14 @@ use rustix::fs::fstat;
 use rustix::io::ioctl_fionbio;
 use rustix::pipe::fcntl_setpipe_size;
 
+use crate::FileId;
+
 /// The size of a pipe in bytes, if the system permits it.
 const SIZE: usize = 256 << 10;
 
 pub(super) struct Input {
+    /// The id of the pipe, which both its ends have.
+    pub(super) id: FileId,
     pipe: Option<ChildStdin>,
     unwritten: VecDeque<u8>,
     is_closing: bool,
@@ -21,7 +25,9 @@ pub(super) struct Input {
 impl Input {
     pub(super) fn new(pipe: ChildStdin) -> io::Result<Input> {
         ioctl_fionbio(&pipe, true)?;
+        let about = fstat(&pipe)?;
         Ok(Input {
+            id: (about.st_dev, about.st_ino),
             pipe: Some(pipe),
             unwritten: VecDeque::new(),
             is_closing: false,

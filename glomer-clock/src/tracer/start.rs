@@ -15,7 +15,7 @@ use nix::unistd::Pid;
 use rustix::process::{PidfdFlags, PidfdGetfdFlags, pidfd_getfd, pidfd_open};
 
 use super::Tracer;
-use super::calls::{self, Timers, WrittenFiles};
+use super::calls::{self, FileUses, Timers, WrittenFiles};
 use super::image;
 use super::pipes::{Input, Output};
 use super::rng::Rng;
@@ -115,6 +115,7 @@ impl Tracer {
             processes: vec![process],
             timers: Timers::default(),
             written: WrittenFiles::default(),
+            file_uses: FileUses::default(),
             steps: None,
             early: Vec::new(),
             late: Vec::new(),

@@ -95,7 +95,7 @@ impl Tracer {
         if offset == self.wall_offset {
             return;
         }
-        self.written.look(self.now + self.wall_offset);
+        self.look_at_files();
         self.catch_up(self.ran);
         self.wall_offset = offset;
         // Each process needs a new clock page, even if its time has not moved.

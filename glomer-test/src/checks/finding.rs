@@ -9,6 +9,7 @@ use glomer_engine::internal::drivers::run::Unsettled;
 use glomer_engine::internal::engine::epilogue::{
     FailedRequests, Failover, Late, SentRequest, Stuck,
 };
+use glomer_engine::internal::engine::impact::OutsideFile;
 use glomer_engine::internal::engine::problem::{Problem, ProblemKind};
 use glomer_engine::internal::engine::stderr::Panic;
 use serde::{Deserialize, Serialize};
@@ -77,6 +78,10 @@ pub enum Finding {
     NoOperation,
     /// The run is incomplete, because it delayed a loop that blocked no client. This is the loop's most frequent type.
     DelayedLoop(Option<String>),
+    /// A node kept data where a power loss or a wipe could not reach it.
+    OutsideData(OutsideFile),
+    /// A node began with data of another run or node.
+    InheritedData(OutsideFile),
     /// A value arrived only after the final reads.
     Late(Late),
     /// Requests timed out before any fault, and never got a reply.
@@ -206,6 +211,10 @@ pub enum Kind {
     NoOperation,
     /// A shortcut left out messages that a bug may need.
     DelayedLoop,
+    /// A fault could not reach the data of a node.
+    OutsideData,
+    /// A node began with data of another run or node, which may be the cause of a failure.
+    InheritedData,
     /// A request never got a reply, and no fault explains that.
     Unanswered,
     /// Requests timed out or were refused, and the latency may explain that.
@@ -260,6 +269,8 @@ impl Finding {
             Finding::IdleInvariant(_) => Kind::IdleInvariant,
             Finding::NoOperation => Kind::NoOperation,
             Finding::DelayedLoop(_) => Kind::DelayedLoop,
+            Finding::OutsideData(_) => Kind::OutsideData,
+            Finding::InheritedData(_) => Kind::InheritedData,
             Finding::UnusedOption(_) => Kind::UnusedOption,
             Finding::Late(_)
             | Finding::NotReplicated(_)
@@ -288,6 +299,8 @@ impl Finding {
             }
             Finding::NoOperation => "no operation",
             Finding::DelayedLoop(_) => "an endless message loop",
+            Finding::OutsideData(_) => "data outside of the disk folder",
+            Finding::InheritedData(_) => "data of another run or node",
             Finding::Late(_) => "late",
             Finding::DirtyWrites(_) => "dirty writes",
             Finding::NoFailover { .. } => NO_FAILOVER,

@@ -56,6 +56,13 @@ pub(super) fn findings(run: &Run, plan: &Plan) -> Vec<Finding> {
             remedy: None,
         });
     }
+    all.extend(run.impact.missed_file.clone().map(Finding::OutsideData));
+    all.extend(
+        run.impact
+            .inherited_file
+            .clone()
+            .map(Finding::InheritedData),
+    );
     all.extend(unasked(plan));
     all.extend(refused_message(run, plan));
     all

@@ -14,11 +14,12 @@ pub(crate) fn warnings(trial: &Trial) -> Vec<String> {
     let caveats = caveats.filter_map(|finding| match finding.kind() {
         // The run has its own warnings for these.
         Kind::NodeError | Kind::UnusedOption => None,
-        // The explanation of any other run starts with the panic.
-        Kind::Panic if trial.judgement.validity != Validity::True => None,
+        // Any other run has these among its reasons.
+        Kind::Panic | Kind::InheritedData if trial.judgement.validity != Validity::True => None,
         // The probes alone can expose a bug.
         Kind::NoOperation if trial.judgement.validity == Validity::False => None,
         Kind::Panic
+        | Kind::InheritedData
         | Kind::Misconduct
         | Kind::Stuck
         | Kind::Unanswered

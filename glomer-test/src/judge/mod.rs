@@ -180,8 +180,8 @@ fn select_reasons(ranked: &[Weighed], answers: &Answers, rules: Rules) -> Vec<We
         .iter()
         .any(|finding| finding.weight == Weight::Invalid && finding.kind <= Kind::Stuck);
     let is_reason = |finding: &Weighed| match finding.kind {
-        // An error may have caused the failure, even if it is only a caveat by itself.
-        Kind::NodeError | Kind::Panic => finding.weight > Weight::Nothing,
+        // These may have caused the failure, even if they are only caveats by themselves.
+        Kind::NodeError | Kind::Panic | Kind::InheritedData => finding.weight > Weight::Nothing,
         // A run that exposes a bug is conclusive. Shrinking removes operations on purpose.
         Kind::NeverSucceeded if exposes_bug && !is_hopeless(answers, rules) => false,
         Kind::NothingChecked | Kind::NoOperation | Kind::UnusedOption if exposes_bug => false,
@@ -201,7 +201,7 @@ fn may_follow_from_early_end(kind: Kind, answers: &Answers) -> bool {
     match kind {
         // A checker may reject a history only because nothing succeeded in it.
         Kind::BrokenPromise => answers.checked_no_success(),
-        Kind::FailedCheck | Kind::Doubt => false,
+        Kind::FailedCheck | Kind::Doubt | Kind::InheritedData => false,
         // The kinds up to `RefusedStart` are the early ends themselves, and the errors of nodes.
         _ => kind > Kind::RefusedStart,
     }
@@ -232,13 +232,14 @@ fn weigh(kind: Kind, answers: &Answers, rules: Rules, is_stuck: bool) -> Weight 
         | Kind::RefusedStart
         | Kind::IdleInvariant
         | Kind::Unreadable
-        | Kind::DelayedLoop => Weight::Unknown,
+        | Kind::DelayedLoop
+        | Kind::OutsideData => Weight::Unknown,
         Kind::NodeError => match rules.errors {
             ErrorRule::Fail => Weight::Invalid,
             ErrorRule::Warn => Weight::Caveat,
             ErrorRule::Tolerate => Weight::Nothing,
         },
-        Kind::Panic => Weight::Caveat,
+        Kind::Panic | Kind::InheritedData => Weight::Caveat,
         Kind::Misconduct | Kind::UnusedOption if rules.is_lenient => Weight::Caveat,
         Kind::Misconduct => Weight::Invalid,
         // Nodes may ask for the option in another run of the search.

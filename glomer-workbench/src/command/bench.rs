@@ -21,6 +21,7 @@ use nix::sys::time::TimeValLike;
 
 use crate::command::options::program::ProgramOptions;
 use crate::command::terminal::speed::note_if_unoptimised;
+use crate::drivers::disks::NodeFolders;
 use crate::drivers::process::{Launch, NodeProcess};
 use crate::drivers::processes;
 use crate::drivers::progress::Progress;
@@ -120,7 +121,7 @@ fn measure(args: &Args, load: &Load) -> io::Result<(Ending, String)> {
     let nodes = cpu(UsageWho::RUSAGE_CHILDREN)?;
     let interrupt = AtomicBool::new(false);
     // Unlike in a test, the nodes sync, because that is part of their cost.
-    let spawn = |disk: &Path, log| NodeProcess::spawn(&launch, disk, log);
+    let spawn = |folders: &NodeFolders, log| NodeProcess::spawn(&launch, folders, log);
     let run = processes::run_with(
         plan.clone(),
         &spawn,

@@ -1,4 +1,5 @@
-//! The disks of processes: a folder for each node, which survives the end of its process.
+//! The disks of processes: a folder for each node, which survives the end of its process. So does its
+//! temporary directory.
 
 use std::io;
 use std::path::{Path, PathBuf, absolute};
@@ -7,7 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use glomer_runtime::driver::NodeName;
 use glomer_test::internal::stored::folder::make_dir;
 
-use super::folders;
+use super::folders::{self, TempFolder};
 
 /// The number of bytes that a copy may still write after an interruption. Most disks are smaller, and so an
 /// interrupted search keeps them.
@@ -17,6 +18,15 @@ const MAX_BYTES_AFTER_INTERRUPT: u64 = 64 << 20;
 #[derive(Debug)]
 pub struct Disks {
     folders: Vec<PathBuf>,
+    /// The parent of the nodes' temporary directories. It is not beside the disks, because the path of a socket must be short.
+    temporary: Option<TempFolder>,
+}
+
+/// The folders that a node starts with. No other node or run uses them.
+#[derive(Debug)]
+pub(crate) struct NodeFolders {
+    pub(super) disk: PathBuf,
+    pub(super) temporary: PathBuf,
 }
 
 impl Disks {
@@ -31,25 +41,37 @@ impl Disks {
         let folders = nodes.iter().map(|node| node.file(&logs, "disk"));
         Ok(Disks {
             folders: folders.collect(),
+            temporary: None,
         })
     }
 
-    /// Returns the disk of a node that starts, and creates the folder if it does not exist.
+    /// Returns the folders of a node that starts, and creates those that do not exist.
     ///
     /// # Errors
-    /// If the folder cannot be created.
-    pub(super) fn prepare(&self, node: usize) -> io::Result<&Path> {
-        let folder = &self.folders[node];
-        make_dir(folder)?;
-        Ok(folder)
+    /// If a folder cannot be created.
+    pub(super) fn prepare(&mut self, node: usize) -> io::Result<NodeFolders> {
+        let parent = match &self.temporary {
+            Some(parent) => parent,
+            None => self.temporary.insert(TempFolder::new()?),
+        };
+        let folders = NodeFolders {
+            disk: self.folders[node].clone(),
+            temporary: parent.path().join(node.to_string()),
+        };
+
+        make_dir(&folders.disk)?;
+        make_dir(&folders.temporary)?;
+        Ok(folders)
     }
 
-    /// Erases the disk of a node that does not run.
+    /// Erases the folders of a node that does not run.
     ///
     /// # Errors
-    /// If the folder cannot be removed.
-    pub(super) fn wipe(&self, node: usize) -> io::Result<()> {
-        folders::remove(&self.folders[node])
+    /// If a folder cannot be removed.
+    pub(super) fn wipe(&mut self, node: usize) -> io::Result<()> {
+        let NodeFolders { disk, temporary } = self.prepare(node)?;
+        folders::remove(&disk)?;
+        folders::remove(&temporary)
     }
 
     /// Copies the disks to the folders of `to`. Returns the folders that are missing because of an interruption.

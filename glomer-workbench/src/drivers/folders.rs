@@ -5,7 +5,7 @@
 use std::fs::{self, File, Metadata, Permissions};
 use std::io::{self, ErrorKind};
 use std::ops::Range;
-use std::os::unix::fs::{FileExt, MetadataExt, PermissionsExt};
+use std::os::unix::fs::{FileExt, MetadataExt, PermissionsExt, symlink};
 use std::path::{Path, PathBuf};
 
 use glomer_test::internal::stored::folder::{make_dir, with_path};
@@ -24,6 +24,7 @@ pub(super) const WHOLE: Range<u64> = 0..u64::MAX;
 const OWNER_ACCESS: u32 = 0o700;
 
 /// A temporary folder that nodes may fill. A plain `TempDir` would leave their read-only folders behind.
+#[derive(Debug)]
 pub(crate) struct TempFolder(TempDir);
 
 impl TempFolder {
@@ -112,7 +113,7 @@ pub(super) fn remove_if_empty(folder: &Path) -> io::Result<()> {
     }
 }
 
-/// Copies the files and folders below a folder, and keeps their holes. `may_copy` gets the size of each piece, and
+/// Copies the files, links and folders below a folder, and keeps their holes. `may_copy` gets the size of each piece, and
 /// can cancel the copy. Returns whether the copy is complete.
 pub(super) fn copy(
     from: &Path,
@@ -125,6 +126,9 @@ pub(super) fn copy(
         let target = to.join(&path);
         if about.is_dir() {
             make_dir(&target)?;
+        } else if about.is_symlink() {
+            let original = fs::read_link(&source).map_err(with_path(&source))?;
+            symlink(original, &target).map_err(with_path(&target))?;
         } else if about.is_file() {
             let file = open(&source).map_err(with_path(&source))?;
             if !copy_file(&file, &target, &mut may_copy).map_err(with_path(&target))? {

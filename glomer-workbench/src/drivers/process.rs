@@ -17,6 +17,7 @@ use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
 use rustix::io::ioctl_fionread;
 
+use super::disks::NodeFolders;
 use super::{open_files, reaper};
 #[cfg(target_os = "linux")]
 use nix::sched::{CpuSet, sched_getaffinity, sched_setaffinity};
@@ -38,12 +39,13 @@ pub struct Launch {
 impl Launch {
     /// Returns the command that starts a node in its disk folder. Faults then also affect the files that it
     /// opens by relative paths, and no other node sees them.
-    pub(crate) fn command(&self, disk: &Path) -> Command {
+    pub(crate) fn command(&self, NodeFolders { disk, temporary }: &NodeFolders) -> Command {
         let mut command = Command::new(&self.program);
         command.args(&self.args).current_dir(disk);
         command
             .env("GLOMER_DISK", disk)
             .env("PWD", disk)
+            .env("TMPDIR", temporary)
             // All nodes are on the network from the start.
             .env("GLOMER_PEERS", "ready");
         command
@@ -105,22 +107,26 @@ pub(super) fn start(command: &mut Command) -> io::Result<Child> {
 }
 
 impl NodeProcess {
-    /// Starts a node with this folder as its disk. Its standard error goes to `log`.
+    /// Starts a node with these folders. Its standard error goes to `log`.
     ///
     /// # Errors
     /// If the program cannot be started.
-    pub fn spawn(launch: &Launch, disk: &Path, log: File) -> io::Result<NodeProcess> {
-        NodeProcess::spawn_command(launch, launch.command(disk), log)
+    pub(crate) fn spawn(
+        launch: &Launch,
+        folders: &NodeFolders,
+        log: File,
+    ) -> io::Result<NodeProcess> {
+        NodeProcess::spawn_command(launch, launch.command(folders), log)
     }
 
     /// Starts a node like [`spawn`](NodeProcess::spawn), and tells it that its disk needs no syncs.
     pub(super) fn spawn_unsynced(
         launch: &Launch,
-        disk: &Path,
+        folders: &NodeFolders,
         log: File,
     ) -> io::Result<NodeProcess> {
-        let mut command = launch.command(disk);
-        command.env("GLOMER_UNSYNCED_DISK", disk);
+        let mut command = launch.command(folders);
+        command.env("GLOMER_UNSYNCED_DISK", &folders.disk);
         NodeProcess::spawn_command(launch, command, log)
     }
 

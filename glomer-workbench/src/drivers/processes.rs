@@ -17,7 +17,7 @@ use mio::{Events, Poll, Token};
 use nix::sys::signal::Signal;
 
 use super::alarm::Alarm;
-use super::disks::Disks;
+use super::disks::{Disks, NodeFolders};
 use super::lateness::Lateness;
 use super::log_follower::LogFollower;
 use super::logs::{NodeLogs, WATCH_INTERVAL};
@@ -38,8 +38,8 @@ const STRAY_LIMIT: Duration = Duration::from_millis(100);
 /// Token of the alarm. The tokens of nodes count from zero.
 const ALARM: Token = Token(usize::MAX);
 
-/// Starts a node with its disk and its log.
-type Spawn<'a> = &'a dyn Fn(&Path, File) -> io::Result<NodeProcess>;
+/// Starts a node with its folders and its log.
+type Spawn<'a> = &'a dyn Fn(&NodeFolders, File) -> io::Result<NodeProcess>;
 
 /// Runs a plan with processes in real time. Their standard error goes to files in `logs`, one for
 /// each node.
@@ -57,7 +57,7 @@ pub fn run(
     interrupt: &Arc<AtomicBool>,
     progress: &mut Progress,
 ) -> io::Result<Run> {
-    let spawn = |disk: &Path, log| NodeProcess::spawn_unsynced(launch, disk, log);
+    let spawn = |folders: &NodeFolders, log| NodeProcess::spawn_unsynced(launch, folders, log);
     run_with(plan, &spawn, logs, log_stderr, interrupt, progress)
 }
 
@@ -279,8 +279,8 @@ impl ProcessDriver<'_> {
         let began = Instant::now();
         let tokens = [Token(2 * node), Token(2 * node + 1)];
         let process = self.logs.open(node).and_then(|log| {
-            let disk = self.disks.prepare(node)?;
-            let mut process = (self.spawn)(disk, log)?;
+            let folders = self.disks.prepare(node)?;
+            let mut process = (self.spawn)(&folders, log)?;
             process.register(self.poll.registry(), tokens)?;
             Ok(process)
         });

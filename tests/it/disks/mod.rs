@@ -2,6 +2,7 @@
 
 pub(crate) mod crashes;
 mod file_names;
+mod outside;
 mod rare_steps;
 mod real_disks;
 mod unusual_files;

@@ -13,7 +13,8 @@ use nix::sys::ptrace;
 use nix::unistd::Pid;
 use rustix::fs::{OFlags, fcntl_getfl, makedev};
 
-use super::{Answer, Call};
+use super::{Answer, Call, FileUses};
+use crate::FileId;
 use crate::tracer::arch::{Registers, old};
 use crate::tracer::borrowed::Borrowed;
 use crate::tracer::stops::{self, Stop};
@@ -52,8 +53,7 @@ struct Written {
 /// What `stat` returns about a file.
 #[derive(Clone, Copy, PartialEq)]
 struct FileState {
-    /// The device and the inode.
-    id: (u64, u64),
+    id: FileId,
     size: u64,
     /// The real time of the last change, as seconds and nanoseconds.
     modified: (u64, u64),
@@ -70,8 +70,9 @@ impl FileState {
 }
 
 impl Written {
-    fn update(&mut self, state: FileState, now: i64) {
+    fn update(&mut self, state: FileState, now: i64, uses: &mut FileUses) {
         if self.state != state {
+            uses.note_change(state.id);
             self.state = state;
             self.changed = now;
         }
@@ -79,16 +80,15 @@ impl Written {
 }
 
 impl WrittenFiles {
-    /// Gives this time to the files that have changed.
-    pub(in crate::tracer) fn look(&mut self, now: i64) {
+    fn look(&mut self, now: i64, uses: &mut FileUses) {
         for file in self.0.iter_mut().take(WATCHED) {
             if let Some(Ok(about)) = file.handle.as_ref().map(File::metadata) {
-                file.update(FileState::from_metadata(&about), now);
+                file.update(FileState::from_metadata(&about), now, uses);
             }
         }
     }
 
-    fn add(&mut self, path: &str, now: i64) -> io::Result<()> {
+    fn add(&mut self, path: &str, now: i64, uses: &mut FileUses) -> io::Result<()> {
         let handle = File::options()
             .read(true)
             .custom_flags(libc::O_PATH)
@@ -97,7 +97,7 @@ impl WrittenFiles {
         if !about.is_file() {
             return Ok(());
         }
-        self.look(now);
+        self.look(now, uses);
         let state = FileState::from_metadata(&about);
         let index = self.0.iter().position(|file| file.state.id == state.id);
         let known = index
@@ -117,7 +117,13 @@ impl WrittenFiles {
     }
 
     /// Replaces the time stamps in the result of a call. Their offsets are the same on all processors.
-    fn show(&mut self, pid: Pid, begun: &Registers, now: i64) -> io::Result<()> {
+    fn show(
+        &mut self,
+        pid: Pid,
+        begun: &Registers,
+        now: i64,
+        uses: &mut FileUses,
+    ) -> io::Result<()> {
         let at = match begun.call() {
             libc::SYS_statx => begun.arguments()[4],
             libc::SYS_newfstatat => begun.arguments()[2],
@@ -146,6 +152,7 @@ impl WrittenFiles {
                 modified,
             },
             now,
+            uses,
         );
         let time = memory::time(vdso::EPOCH + file.changed, 1);
         let today = ((vdso::EPOCH + now) / 1_000_000_000) as u64;
@@ -163,6 +170,12 @@ impl WrittenFiles {
 }
 
 impl Tracer {
+    /// Gives the current time to the files that have changed.
+    pub(in crate::tracer) fn look_at_files(&mut self) {
+        self.written
+            .look(self.now + self.wall_offset, &mut self.file_uses);
+    }
+
     pub(super) fn open(&mut self, call: &Call, base: u64, path: u64, flags: u64) -> Answer {
         let writes = flags as i32 & libc::O_ACCMODE != libc::O_RDONLY;
         let is_step = self.begin_open(call.tid, base, path, flags);
@@ -185,15 +198,15 @@ impl Tracer {
         let Some(pid) = self.task(tid).map(|task| task.process) else {
             return Ok(());
         };
-        let flags = self
-            .file(pid, result as u64)
-            .and_then(|file| fcntl_getfl(file).ok());
-        if flags.is_some_and(|flags| flags.intersects(OFlags::WRONLY | OFlags::RDWR))
-            && let Err(error) = self
-                .written
-                .add(&format!("/proc/{tid}/fd/{result}"), self.now)
+        if let Some(file) = self.file(pid, result as u64)
+            && let Ok(flags) = fcntl_getfl(&file)
+            && flags.intersects(OFlags::WRONLY | OFlags::RDWR)
         {
-            self.mark_unrepeatable(&format!("a file shows its real time stamps: {error}"));
+            self.file_uses.note_open(&file, flags);
+            let path = format!("/proc/{tid}/fd/{result}");
+            if let Err(error) = self.written.add(&path, self.now, &mut self.file_uses) {
+                self.mark_unrepeatable(&format!("a file shows its real time stamps: {error}"));
+            }
         }
         if self.needs_filter(pid)
             && let Some(process) = self.process(pid)
@@ -215,7 +228,8 @@ impl Tracer {
         }
         let end = Registers::read(tid)?;
         if end.result() == 0 {
-            self.written.show(pid, begun, self.now + self.wall_offset)?;
+            self.written
+                .show(pid, begun, self.now + self.wall_offset, &mut self.file_uses)?;
         }
         let pause = self.pause(end);
         if let Some(task) = self.task(tid) {

@@ -77,6 +77,7 @@ impl Tracer {
             return Ok(Answer::Call);
         };
         let about = fstat(&file)?;
+        self.note_read(&file, &about);
         let is_read = call.number == libc::SYS_read;
         match FileType::from_raw_mode(about.st_mode) {
             // The files of `/proc` report a size of 0, and most of `/sys` that of a page.

@@ -5,6 +5,7 @@ mod children;
 mod clocks;
 mod cores;
 mod file_times;
+mod file_uses;
 mod files;
 mod futex;
 mod numbers;
@@ -25,6 +26,7 @@ use super::tasks::{For, Resume, State, Task, Wait};
 use super::{Tracer, ignore_killed, memory, stops};
 
 pub(super) use file_times::WrittenFiles;
+pub(super) use file_uses::FileUses;
 pub(super) use numbers::{NUMBERED, number};
 pub(super) use polls::Finish;
 pub(super) use timers::Timers;

@@ -63,6 +63,12 @@ pub struct Impact {
     /// Whether a node changed its disk. Only a driver that can drop unsynced writes knows that.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub wrote_to_disk: bool,
+    /// A file with data that a power loss or a wipe could not reach.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub missed_file: Option<OutsideFile>,
+    /// A file that had data when its node first started.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub inherited_file: Option<OutsideFile>,
     /// The active traps. They move to `past` when their effect ends.
     #[serde(skip)]
     set: Vec<Trap>,
@@ -73,6 +79,15 @@ pub struct Impact {
     /// Number of syncs of all simulated disks.
     #[serde(default)]
     pub syncs: u64,
+}
+
+/// A file outside of a node's disk folder, which the node both reads and writes while it serves.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct OutsideFile {
+    /// Name of the node.
+    pub node: String,
+    /// The absolute path.
+    pub path: String,
 }
 
 /// A step for which a kill of a schedule waited.

@@ -6,6 +6,7 @@ use glomer_checkers_core::verdict::Reason;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::unhandled::ErrorEvent;
 use glomer_engine::internal::engine::epilogue::{FailedRequests, Late, SentRequest, Stuck};
+use glomer_engine::internal::engine::impact::OutsideFile;
 use glomer_runtime::Error;
 
 use crate::checks::dirty_writes::FinalWrite;
@@ -15,6 +16,8 @@ use crate::explanation::text::seconds;
 
 /// Maximum number of stuck nodes that a headline names.
 const NAMED: usize = 5;
+
+const KEEP_DATA_INSIDE: &str = "Keep data in the folder in which the node starts, which GLOMER_DISK names. Do not `cd` in a wrapper.";
 
 /// Returns the claim of a finding that has all its data. Any other one gets only its name.
 pub(crate) fn claim(finding: &Finding, plan: &Plan) -> Reason {
@@ -28,6 +31,8 @@ pub(crate) fn claim(finding: &Finding, plan: &Plan) -> Reason {
             Reason::new("clients performed no operation, so the run is inconclusive")
         }
         Finding::DelayedLoop(kind) => delayed_loop(kind.as_deref()),
+        Finding::OutsideData(file) => outside_data(file),
+        Finding::InheritedData(file) => inherited_data(file),
         Finding::Late(value) => late(value),
         Finding::DirtyWrites(writes) => dirty_writes(writes),
         Finding::TimedOut { requests, .. } => failed(requests, "timed out without a fault"),
@@ -67,6 +72,25 @@ pub(crate) fn claim(finding: &Finding, plan: &Plan) -> Reason {
         }
         _ => Reason::new(finding.name()),
     }
+}
+
+fn outside_data(OutsideFile { node, path }: &OutsideFile) -> Reason {
+    let headline =
+        format!("{node} keeps data outside of its disk folder, where faults cannot reach it");
+    let evidence = format!(
+        "It wrote {path} while it served, and read that file after a power loss or a wipe."
+    );
+    Reason::new(headline)
+        .because(evidence, [])
+        .because(KEEP_DATA_INSIDE, [])
+}
+
+fn inherited_data(OutsideFile { node, path }: &OutsideFile) -> Reason {
+    let headline = format!("{node} began with data of another run or node");
+    let evidence = format!("It reads and writes {path}, which is outside of its disk folder.");
+    Reason::new(headline)
+        .because(evidence, [])
+        .because(KEEP_DATA_INSIDE, [])
 }
 
 pub(crate) fn refused_message(ErrorEvent { node, error, .. }: &ErrorEvent) -> Reason {

@@ -16,8 +16,9 @@ use glomer_engine::workloads::Asks;
 use serde_json::Value;
 
 use super::node::CLOCK;
-use super::trial::{Response, Trial};
+use super::trial::{self, Response, Trial};
 use super::{RunControl, StateUse, run_as};
+use crate::drivers::disks::Disks;
 use crate::drivers::folders;
 use crate::drivers::folders::TempFolder;
 use crate::drivers::logs::STDERR_LINES;
@@ -91,9 +92,11 @@ pub fn run_any(
         return Ok(run);
     };
     let folder = TempFolder::new()?;
+    let mut disks = Disks::new(folder.path(), &[trial::name()])?;
     let trial = Trial {
         launch,
         folder: folder.path(),
+        node_folders: disks.prepare(0)?,
         interrupt: control.interrupt,
     };
     let detected = detect(&trial);

@@ -10,6 +10,7 @@ mod durable;
 mod eventually;
 mod node;
 mod nodes;
+mod outside_files;
 mod search_notes;
 mod state_checks;
 mod state_lines;
@@ -37,6 +38,7 @@ use self::detect::ClockSupport;
 use self::eventually::Eventually;
 use self::node::{CLOCK, NodeSlot};
 use self::nodes::{ProcessNodes, no_disk_latency};
+use self::outside_files::OutsideFiles;
 use self::search_notes::SearchNotes;
 use self::state_checks::{StateChecker, start_of};
 use self::state_lines::StateLines;
@@ -121,6 +123,7 @@ fn run_as(
         logs,
         disks,
         crashes: Crashes::new(&plan),
+        outside: OutsideFiles::default(),
         slots: names
             .iter()
             .map(|name| NodeSlot::new(name.as_str(), has_slow_disks.then(|| model(name.as_str()))))
@@ -198,6 +201,7 @@ fn run_as(
     }
     nodes.notes.finish(&nodes.chooser, &mut run);
     nodes.crashes.finish(&mut run);
+    nodes.outside.finish(&mut run);
     if has_slow_disks {
         let used: Vec<DiskUse> = nodes
             .slots

@@ -27,6 +27,7 @@ use super::crashes::Crashes;
 use super::detect::{ClockSupport, is_clock_reply};
 use super::eventually::Eventually;
 use super::node::{Greeting, Halt, NodeSlot, TurnLine, TurnReport, VirtualProcess, read};
+use super::outside_files::OutsideFiles;
 use super::search_notes::{SearchNotes, too_many_notes};
 use super::state_checks::{StateChecker, start_of};
 use super::state_lines::StateLines;
@@ -62,6 +63,7 @@ pub(super) struct ProcessNodes<'a> {
     pub(super) logs: NodeLogs,
     pub(super) disks: Disks,
     pub(super) crashes: Crashes,
+    pub(super) outside: OutsideFiles,
     pub(super) notes: SearchNotes,
     pub(super) chooser: Chooser,
     pub(super) is_load_over: bool,
@@ -105,18 +107,19 @@ impl VirtualNodes for ProcessNodes<'_> {
         let seed = node_seed(self.seed, &slot.name, slot.incarnation);
         let spawned = self.logs.open(node).and_then(|log| {
             let launch = self.launch;
-            let disk = self.disks.prepare(node)?;
-            self.crashes.start(node, disk)?;
+            let folders = &self.disks.prepare(node)?;
+            self.crashes.start(node, &folders.disk)?;
+            self.outside.start(node, &folders.disk)?;
             let may_crash = self.crashes.are_possible;
             Ok(match self.support {
                 ClockSupport::ClockProtocol | ClockSupport::Unknown => {
-                    VirtualProcess::ClockProtocol(NodeProcess::spawn(launch, disk, log)?)
+                    VirtualProcess::ClockProtocol(NodeProcess::spawn(launch, folders, log)?)
                 }
                 ClockSupport::TracedProtocol => VirtualProcess::TracedProtocol(Box::new(
-                    Traced::spawn(launch, disk, log, seed, may_crash)?,
+                    Traced::spawn(launch, folders, log, seed, may_crash)?,
                 )),
                 ClockSupport::None => VirtualProcess::Traced(Box::new(Traced::spawn(
-                    launch, disk, log, seed, may_crash,
+                    launch, folders, log, seed, may_crash,
                 )?)),
             })
         });
@@ -142,9 +145,9 @@ impl VirtualNodes for ProcessNodes<'_> {
             self.failed_crash.get_or_insert(problem);
         }
         self.report = None;
+        self.drop_process(node);
         let slot = &mut self.slots[node];
         slot.sync_end = None;
-        slot.process = None;
         slot.is_paused = false;
         slot.halt = Halt::None;
         slot.inbox.clear();
@@ -153,6 +156,9 @@ impl VirtualNodes for ProcessNodes<'_> {
     }
 
     fn complete_crash(&mut self, now: Duration, details: CrashDetails) {
+        if details.drops_unsynced {
+            self.outside.miss_fault(details.node);
+        }
         if let Err(error) = self.crashes.add(now, &self.slots[details.node], details) {
             self.failure.get_or_insert(error);
         }
@@ -167,6 +173,7 @@ impl VirtualNodes for ProcessNodes<'_> {
 
     fn wipe(&mut self, node: usize) -> Result<(), ProblemKind> {
         self.crashes.wipe(node);
+        self.outside.miss_fault(node);
         let wiped = self.disks.wipe(node);
         wiped.map_err(|error| ProblemKind::NotStarted {
             error: error.to_string(),
@@ -696,10 +703,19 @@ impl ProcessNodes<'_> {
         for process in processes.filter_map(VirtualProcess::clock_protocol) {
             process.signal(Signal::SIGKILL);
         }
-        for slot in &mut self.slots {
-            slot.process = None;
+        for node in 0..self.slots.len() {
+            self.drop_process(node);
         }
         self.show(Duration::ZERO, engine);
+    }
+
+    /// Ends the process of a node, if it has one.
+    fn drop_process(&mut self, node: usize) {
+        if let Some(VirtualProcess::Traced(process) | VirtualProcess::TracedProtocol(process)) =
+            &mut self.slots[node].process.take()
+        {
+            self.outside.add_process(node, process.file_uses());
+        }
     }
 }
 

@@ -7,12 +7,13 @@ use std::process::Stdio;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use glomer_clock::{Error, Program, Step, Turn};
+use glomer_clock::{Error, FileUse, Program, Step, Turn};
 use glomer_engine::internal::drivers::virtual_time::Outlet;
 use glomer_engine::internal::engine::problem::{Limit, Problem, ProblemKind};
 use memchr::memrchr;
 
 use super::crashes::Crashes;
+use crate::drivers::disks::NodeFolders;
 use crate::drivers::logs::{NodeLogs, WATCH_INTERVAL};
 use crate::drivers::open_files;
 use crate::drivers::process::{LINE_LIMIT, Launch, describe, explained};
@@ -72,12 +73,15 @@ impl Traced {
     /// If the program cannot be started, or not in virtual time.
     pub(super) fn spawn(
         launch: &Launch,
-        disk: &Path,
+        folders: &NodeFolders,
         log: File,
         seed: u64,
         may_crash: bool,
     ) -> io::Result<Traced> {
-        let command = launch.command(&padded(disk));
+        let command = launch.command(&NodeFolders {
+            disk: padded(&folders.disk),
+            temporary: folders.temporary.clone(),
+        });
         let spawned = Program::spawn_with(command, seed, Stdio::from(log));
         let mut program = spawned.map_err(|error| match error {
             Error::NotStarted { error } => explained(&launch.program, error),
@@ -87,7 +91,7 @@ impl Traced {
             error => error.into(),
         })?;
         if may_crash {
-            program.watch(disk)?;
+            program.watch(&folders.disk)?;
         }
         Ok(Traced {
             program,
@@ -221,6 +225,11 @@ impl Traced {
             return Err(ProblemKind::LineTooLong { limit: LINE_LIMIT });
         }
         Ok(())
+    }
+
+    /// Returns what the program has done with files so far.
+    pub(super) fn file_uses(&mut self) -> Vec<FileUse> {
+        self.program.file_uses()
     }
 
     /// Returns the size of the waiting input and of the unfinished line, in bytes.

@@ -9,7 +9,9 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use glomer_clock::{Error, Program, TURN_LIMIT, Turn};
+use glomer_runtime::driver::NodeName;
 
+use crate::drivers::disks::NodeFolders;
 use crate::drivers::logs::NodeLogs;
 use crate::drivers::process::{LINE_LIMIT, Launch, NodeProcess, ReadState};
 
@@ -19,8 +21,9 @@ const LOOK_INTERVAL: Duration = Duration::from_millis(10);
 /// A program to try out.
 pub(super) struct Trial<'a> {
     pub(super) launch: &'a Launch,
-    /// The folder for its files, its disk and its log.
+    /// The folder of its log and its disk.
     pub(super) folder: &'a Path,
+    pub(super) node_folders: NodeFolders,
     pub(super) interrupt: &'a AtomicBool,
 }
 
@@ -29,6 +32,11 @@ pub(super) struct Trial<'a> {
 pub(super) struct Response {
     pub(super) output: Vec<u8>,
     pub(super) exit: Option<ExitStatus>,
+}
+
+/// Returns the name of the node in a trial.
+pub(super) fn name() -> NodeName {
+    "trial".parse().expect("a valid name")
 }
 
 impl Trial<'_> {
@@ -40,7 +48,7 @@ impl Trial<'_> {
     /// Begins an empty log. The file exists before it is opened, so it gets no sentinel that would need removing.
     fn new_log(&self) -> io::Result<(NodeLogs, File)> {
         fs::write(self.log(), "")?;
-        let mut logs = NodeLogs::new(self.folder, &["trial".parse().expect("a valid name")])?;
+        let mut logs = NodeLogs::new(self.folder, &[name()])?;
         let file = logs.open(0)?;
         Ok((logs, file))
     }
@@ -49,7 +57,7 @@ impl Trial<'_> {
     /// impossible.
     pub(super) fn traced(&self, input: &str) -> io::Result<Result<Response, Error>> {
         let (mut logs, log) = self.new_log()?;
-        let command = self.launch.command(self.folder);
+        let command = self.launch.command(&self.node_folders);
         let mut program = match Program::spawn_with(command, 0, Stdio::from(log)) {
             Ok(program) => program,
             Err(error) => return Ok(Err(error)),
@@ -68,7 +76,7 @@ impl Trial<'_> {
     /// Runs the program until it writes a line, it ends, or the timeout of a turn has passed.
     pub(super) fn in_real_time(&self, input: &str) -> io::Result<Response> {
         let (mut logs, log) = self.new_log()?;
-        let mut process = NodeProcess::spawn(self.launch, self.folder, log)?;
+        let mut process = NodeProcess::spawn(self.launch, &self.node_folders, log)?;
         process.output().extend_from_slice(input.as_bytes());
         process.flush();
         let began = Instant::now();
