@@ -91,7 +91,12 @@ impl Case {
         // The command that repeats the run would refuse to spare what the seed has left out.
         if let Some(mut spare) = case.spare.take() {
             let plan = case.unchecked_plan(workload, seed);
+            let count = spare.len();
             spare.retain(|spared| plan.check_spared(spared).is_ok());
+            if spare.len() < count {
+                // Shrinking must still keep these nodes.
+                case.min_nodes = Some(self.fewest_nodes(&plan.setting.nodes, 1));
+            }
             case.spare = (!spare.is_empty()).then_some(spare);
         }
         case

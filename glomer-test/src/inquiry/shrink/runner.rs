@@ -37,9 +37,9 @@ impl Runner<'_> {
 
     /// Returns the size of the smallest cluster that the user allows.
     pub(super) fn min_nodes(self) -> usize {
-        // The case of a seed spares no node from a fault that it has not drawn, but a short run may draw that fault.
-        let case = self.lab.given.as_ref().unwrap_or(&self.whole.case);
-        case.fewest_nodes(&self.whole.plan.setting.nodes, 1)
+        self.whole
+            .case
+            .fewest_nodes(&self.whole.plan.setting.nodes, 1)
     }
 
     /// Returns the input that replays a stored schedule with its recorded settings.

@@ -186,6 +186,23 @@ fn shrinking_keeps_the_spared_nodes_and_the_minimum_without_a_swarm() {
 }
 
 #[test]
+fn a_replay_keeps_the_spared_node_even_if_its_seed_drew_no_fault_of_nodes() {
+    let test = echoes()
+        .nodes(6)
+        .seeds(0..20)
+        .nemesis((Partition, Pause))
+        .spare("n3");
+    let mut schedules = schedules(test).into_iter();
+    let schedule = schedules
+        .find(|schedule| !schedule.settings.contains_key("spare"))
+        .unwrap();
+
+    let replay = Test::new(glomer_test::workloads::Echo).schedule(schedule);
+    let tests = replay.judge(|_| panic!("any run fails")).run::<Echoing>();
+    assert_eq!(tests.smallest().unwrap().schedule.nodes.len(), 4);
+}
+
+#[test]
 fn a_setting_without_an_effect_is_refused() {
     for (test, cause) in [
         (echoes().nemesis(Kill).spare("n7"), "`n7` does not exist"),
