@@ -32,6 +32,8 @@ pub fn build(name: &str, compile: impl FnOnce(&Path) -> Command) -> PathBuf {
     let unfinished = path.with_extension(std::process::id().to_string());
     let output = compile(&unfinished).output().unwrap();
     assert!(output.status.success(), "{output:?}");
+    // A folder replaces no folder of an earlier build.
+    let _ = fs::remove_dir_all(&path);
     fs::rename(unfinished, &path).unwrap();
     path
 }
