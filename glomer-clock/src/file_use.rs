@@ -15,8 +15,8 @@ pub struct FileUse {
     pub path: PathBuf,
     /// Whether it was empty when the program opened it for writing, as a new or a truncated file is.
     pub was_empty: bool,
-    /// Whether the program read data that it had not written. Opening a file for reading and writing at any offset
-    /// counts, too, because databases read with calls that the tracer does not see.
+    /// Whether the program read it while it had data from before. The tracer sees each `read` and no copy between
+    /// files. It sees `pread` and `mmap` once a process has opened such a file for reading and writing.
     pub has_read_old_data: bool,
     /// Whether the program opened it for writing since it first read its standard input.
     pub was_opened_late: bool,

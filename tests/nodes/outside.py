@@ -2,16 +2,19 @@
 """A set on one node. Its first argument says where it keeps its elements, and which other files it uses.
 
 The second argument is a folder outside of its disk folder."""
-import importlib, json, os, sys, tempfile
+import importlib, json, mmap, os, sys, tempfile
 
 way, outside = sys.argv[1:3]
-folder = {"append": outside, "replace": outside, "database": outside, "temporary": tempfile.gettempdir()}.get(way, ".")
+folder = outside if way in ("append", "replace", "database", "mapped") else "."
+folder = tempfile.gettempdir() if way == "temporary" else folder
 path = os.path.join(folder, "elements")
 
 
 def load():
     if way == "database":
         return os.pread(os.open(path, os.O_RDWR | os.O_CREAT), 1 << 20, 0).split()
+    if way == "mapped" and os.path.exists(path):
+        return mmap.mmap(os.open(path, os.O_RDWR), 0)[:].split()
     return open(path).read().split() if os.path.exists(path) else []
 
 
@@ -28,7 +31,8 @@ def store(element):
 
 
 def use_other_files():
-    print("an addition", file=log, flush=True)
+    for log in logs:
+        print("an addition", file=log, flush=True)
     # Python caches the module at its first import.
     importlib.import_module("helper")
     with open(os.path.join(outside, "scratch"), "w+") as scratch:
@@ -40,7 +44,7 @@ def use_other_files():
 if way == "other-files":
     sys.dont_write_bytecode = False
     sys.path.append(outside)
-    log = open(os.path.join(outside, "log"), "a+")
+    logs = [open(os.path.join(outside, "log"), "a+"), os.fdopen(os.open(os.path.join(outside, "log-2"), os.O_RDWR | os.O_CREAT), "w")]
     with open(os.path.join(outside, "starts"), "a+") as starts:
         starts.seek(0)
         print(len(starts.read()), file=starts)

@@ -37,6 +37,8 @@ pub(super) struct Process {
     pub(super) alarm: Option<(i64, i64)>,
     /// Whether the process stops at calls such as `stat`.
     pub(super) stops_at_stat: bool,
+    /// The same for `pread`, and for shared mappings of files.
+    pub(super) stops_at_pread: bool,
 }
 
 impl Process {
@@ -53,6 +55,7 @@ impl Process {
             asked: 0,
             alarm: None,
             stops_at_stat: false,
+            stops_at_pread: false,
         }
     }
 

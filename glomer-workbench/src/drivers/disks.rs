@@ -69,9 +69,16 @@ impl Disks {
     /// # Errors
     /// If a folder cannot be removed.
     pub(super) fn wipe(&mut self, node: usize) -> io::Result<()> {
-        let NodeFolders { disk, temporary } = self.prepare(node)?;
-        folders::remove(&disk)?;
-        folders::remove(&temporary)
+        self.erase_temporary(node)?;
+        folders::remove(&self.folders[node])
+    }
+
+    /// Erases the temporary directory of a node that does not run, as the boot of a machine does.
+    ///
+    /// # Errors
+    /// If the folder cannot be removed.
+    pub(super) fn erase_temporary(&mut self, node: usize) -> io::Result<()> {
+        folders::remove(&self.prepare(node)?.temporary)
     }
 
     /// Copies the disks to the folders of `to`. Returns the folders that are missing because of an interruption.

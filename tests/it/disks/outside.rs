@@ -45,7 +45,8 @@ fn data_that_a_fault_cannot_reach_makes_the_run_unknown() {
         ("append", "power-loss"),
         ("replace", "power-loss"),
         ("database", "power-loss"),
-        ("temporary", "power-loss"),
+        ("mapped", "wipe"),
+        ("database", "wipe"),
         ("append", "wipe"),
     ] {
         let sandbox = sandbox(NODE);
@@ -73,12 +74,17 @@ fn a_kill_keeps_data_anywhere() {
 }
 
 #[test]
-fn a_wipe_erases_the_temporary_directory() {
+fn a_power_loss_and_a_wipe_erase_the_temporary_directory() {
     if !has_tracer() {
         return;
     }
-    let (code, text) = test_with(&sandbox(NODE), "wipe", "temporary");
-    assert!(code == Some(1) && !text.contains("/elements"), "{text}");
+    for fault in ["power-loss", "wipe"] {
+        let (code, text) = test_with(&sandbox(NODE), fault, "temporary");
+        assert!(
+            code == Some(1) && !text.contains("/elements"),
+            "{fault}: {text}"
+        );
+    }
 }
 
 #[test]
@@ -103,7 +109,7 @@ fn a_run_names_the_file_with_the_data_of_an_earlier_run() {
     if !has_tracer() {
         return;
     }
-    for way in ["append", "replace"] {
+    for way in ["append", "replace", "database"] {
         let sandbox = sandbox(NODE);
         sandbox.write("elements", "7000\n");
         let (code, text) = test(&sandbox, "", way);

@@ -202,7 +202,7 @@ impl Tracer {
             && let Ok(flags) = fcntl_getfl(&file)
             && flags.intersects(OFlags::WRONLY | OFlags::RDWR)
         {
-            self.file_uses.note_open(&file, flags);
+            self.note_open(tid, pid, &file, flags)?;
             let path = format!("/proc/{tid}/fd/{result}");
             if let Err(error) = self.written.add(&path, self.now, &mut self.file_uses) {
                 self.mark_unrepeatable(&format!("a file shows its real time stamps: {error}"));

@@ -1,12 +1,16 @@
-//! Notes which files a program reads and changes. This needs no further stop, so it leaves a run as it is.
+//! Notes which files a program reads and changes. This never switches threads, so it leaves a run as it is.
 
 use std::collections::BTreeMap;
-use std::fs;
 use std::os::fd::{AsRawFd, OwnedFd};
+use std::{fs, io};
 
+use nix::libc;
+use nix::unistd::Pid;
 use rustix::fs::{FileType, OFlags, Stat, fstat};
 
-use crate::tracer::Tracer;
+use crate::tracer::arch::Registers;
+use crate::tracer::borrowed::Borrowed;
+use crate::tracer::{Tracer, filter};
 use crate::{FileId, FileUse};
 
 /// Maximum number of files. Later ones are not noted.
@@ -50,23 +54,6 @@ impl FileUses {
         Some(&mut self.files[*self.latest.get(&id)?])
     }
 
-    /// Notes that the program has opened a file for writing.
-    pub(super) fn note_open(&mut self, file: &OwnedFd, flags: OFlags) {
-        let Ok(about) = fstat(file) else {
-            return;
-        };
-        let is_late = self.has_read_input;
-        if let Some(used) = self.entry(file, &about) {
-            used.was_opened_late |= is_late;
-            used.was_empty |= about.st_size == 0;
-        }
-
-        // Many programs open their logs with both flags.
-        if flags.contains(OFlags::RDWR) && !flags.contains(OFlags::APPEND) {
-            self.note_read(file, &about);
-        }
-    }
-
     fn note_read(&mut self, file: &OwnedFd, about: &Stat) {
         if about.st_size > 0
             && let Some(used) = self.entry(file, about)
@@ -82,7 +69,54 @@ impl FileUses {
     }
 }
 
+/// Returns the number of the file that a call maps, or reads at an offset.
+pub(super) fn accessed_file(registers: &Registers) -> Option<u64> {
+    match registers.call() {
+        libc::SYS_pread64 => Some(registers.arguments()[0]),
+        libc::SYS_mmap => Some(registers.arguments()[4]),
+        _ => None,
+    }
+}
+
 impl Tracer {
+    /// Notes that a thread has opened a file for writing.
+    pub(super) fn note_open(
+        &mut self,
+        tid: Pid,
+        pid: Pid,
+        file: &OwnedFd,
+        flags: OFlags,
+    ) -> io::Result<()> {
+        let about = fstat(file)?;
+        let is_late = self.file_uses.has_read_input;
+        let Some(used) = self.file_uses.entry(file, &about) else {
+            return Ok(());
+        };
+        used.was_opened_late |= is_late;
+        used.was_empty |= about.st_size == 0;
+
+        // A database reads with `pread` or `mmap`. Other programs need not stop there.
+        if !used.was_empty
+            && flags.contains(OFlags::RDWR)
+            && let Some(process) = self.process(pid).filter(|process| !process.stops_at_pread)
+        {
+            process.stops_at_pread = true;
+            let mut thread = Borrowed::new(tid)?;
+            filter::extend_with_maps(&mut thread, &[libc::SYS_pread64], process.page)?;
+            thread.restore()?;
+        }
+        Ok(())
+    }
+
+    /// Notes that a process is about to read its [accessed](accessed_file) file.
+    pub(super) fn note_access(&mut self, pid: Pid, number: u64) {
+        if let Some(file) = self.file(pid, number)
+            && let Ok(about) = fstat(&file)
+        {
+            self.file_uses.note_read(&file, &about);
+        }
+    }
+
     /// Notes that the program is about to read a file.
     pub(super) fn note_read(&mut self, file: &OwnedFd, about: &Stat) {
         if !self.file_uses.has_read_input && self.input.id == (about.st_dev, about.st_ino) {

@@ -92,6 +92,14 @@ impl Tracer {
         if file_times::STATS.contains(&registers.call()) {
             return self.stat(tid, pid, &registers);
         }
+        if let Some(number) = file_uses::accessed_file(&registers) {
+            self.note_access(pid, number);
+            return if is_step {
+                self.step(tid, pid, registers)
+            } else {
+                self.run_on(tid)
+            };
+        }
         if is_step {
             return self.step(tid, pid, registers);
         }

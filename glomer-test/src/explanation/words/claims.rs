@@ -17,7 +17,7 @@ use crate::explanation::text::seconds;
 /// Maximum number of stuck nodes that a headline names.
 const NAMED: usize = 5;
 
-const KEEP_DATA_INSIDE: &str = "Keep data in the folder in which the node starts, which GLOMER_DISK names. Do not `cd` in a wrapper.";
+const KEEP_DATA_INSIDE: &str = "Keep data in the folder in which the node starts, and a cache in TMPDIR. Do not `cd` in a wrapper.";
 
 /// Returns the claim of a finding that has all its data. Any other one gets only its name.
 pub(crate) fn claim(finding: &Finding, plan: &Plan) -> Reason {
@@ -75,22 +75,19 @@ pub(crate) fn claim(finding: &Finding, plan: &Plan) -> Reason {
 }
 
 fn outside_data(OutsideFile { node, path }: &OutsideFile) -> Reason {
-    let headline =
-        format!("{node} keeps data outside of its disk folder, where faults cannot reach it");
-    let evidence = format!(
-        "It wrote {path} while it served, and read that file after a power loss or a wipe."
-    );
-    Reason::new(headline)
-        .because(evidence, [])
+    Reason::new(format!("faults cannot reach the data of {node} in {path}"))
+        .because(
+            "The node wrote that file while it served, and read it after a power loss or a wipe.",
+            [],
+        )
         .because(KEEP_DATA_INSIDE, [])
 }
 
 fn inherited_data(OutsideFile { node, path }: &OutsideFile) -> Reason {
-    let headline = format!("{node} began with data of another run or node");
-    let evidence = format!("It reads and writes {path}, which is outside of its disk folder.");
-    Reason::new(headline)
-        .because(evidence, [])
-        .because(KEEP_DATA_INSIDE, [])
+    Reason::new(format!(
+        "{node} began with data of another run or node, in {path}"
+    ))
+    .because(KEEP_DATA_INSIDE, [])
 }
 
 pub(crate) fn refused_message(ErrorEvent { node, error, .. }: &ErrorEvent) -> Reason {

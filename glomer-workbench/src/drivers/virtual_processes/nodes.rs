@@ -158,6 +158,9 @@ impl VirtualNodes for ProcessNodes<'_> {
     fn complete_crash(&mut self, now: Duration, details: CrashDetails) {
         if details.drops_unsynced {
             self.outside.miss_fault(details.node);
+            if let Err(error) = self.disks.erase_temporary(details.node) {
+                self.failure.get_or_insert(error);
+            }
         }
         if let Err(error) = self.crashes.add(now, &self.slots[details.node], details) {
             self.failure.get_or_insert(error);
