@@ -1,7 +1,7 @@
 //! The data that the scripts of a page need besides the messages.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io;
+use std::io::{self, Write};
 use std::path::Path;
 
 use glomer_checkers_core::edn::Edn;
@@ -11,6 +11,7 @@ use glomer_engine::internal::period::{Change, FaultPeriod};
 use glomer_runtime::internal::StepEnd;
 use glomer_test::internal::explanation::index::fields::ValueFields;
 use glomer_test::internal::report::diagram::words;
+use glomer_test::internal::stored::folder;
 use glomer_test::internal::stored::page_input::ReportInput;
 use serde::Serialize;
 
@@ -23,7 +24,7 @@ use crate::report::clients::ClientNames;
 use crate::report::lamport::{Diagram, json};
 use crate::report::operations::Pair;
 use crate::report::text::excerpt;
-use crate::report::{edn_view, page, write_part};
+use crate::report::{PARTS, edn_view, page};
 
 /// Maximum number of operations in the page, without those that the verdict refers to. As many probes may follow.
 const MAX_OPERATIONS: usize = 10_000;
@@ -181,13 +182,9 @@ pub(in crate::report) fn scene(
             .get(count)
             .map_or(end, |pair: &Pair<'_>| pair.invocation.time)
     };
-    if !later.is_empty() {
-        let until = until(MAX_OPERATIONS + MAX_LATER);
-        write_part(
-            dir,
-            LATER_FILE,
-            &format!("operations({},{until})", json(&later)),
-        )?;
+    let has_later = later.len() > 0;
+    if has_later {
+        write_later(dir, later, until(MAX_OPERATIONS + MAX_LATER))?;
     }
     let scene = Scene {
         end,
@@ -196,7 +193,7 @@ pub(in crate::report) fn scene(
         operations: chosen,
         activity: activity(operations, end),
         whole_until: until(MAX_OPERATIONS),
-        has_later: !later.is_empty(),
+        has_later,
         marks: &diagram.marks,
         opening: opening.event.map(|(step, _)| step),
         conflict: opening.conflict,
@@ -215,6 +212,23 @@ pub(in crate::report) fn scene(
         changed_fields: changed_fields::write(dir, run.steps)?,
     };
     Ok(json(&scene))
+}
+
+/// Writes the file with further operations piece by piece, because all of them at once would take 130 MB.
+fn write_later<'a>(
+    dir: &Path,
+    later: impl Iterator<Item = Operation<'a>>,
+    until: i64,
+) -> io::Result<()> {
+    folder::make_dir(&dir.join(PARTS))?;
+    folder::write_with(&dir.join(PARTS).join(LATER_FILE), |file| {
+        write!(file, "operations([")?;
+        for (index, operation) in later.enumerate() {
+            let separator = if index == 0 { "" } else { "," };
+            write!(file, "{separator}{}", json(&operation))?;
+        }
+        write!(file, "],{until})")
+    })
 }
 
 /// Returns the numbers of operations by outcome in equal parts of the time up to `end`. Returns nothing if
@@ -288,7 +302,10 @@ fn chosen<'a>(
     operations: &[Pair<'a>],
     clients: &ClientNames,
     conflict: &[usize],
-) -> (Vec<Operation<'a>>, Vec<Operation<'a>>) {
+) -> (
+    Vec<Operation<'a>>,
+    impl ExactSizeIterator<Item = Operation<'a>>,
+) {
     let reasons = run.results.why.reasons().iter();
     let cited: BTreeSet<usize> = reasons.flat_map(Reason::operations).copied().collect();
     let in_results = edn_view::operations(&run.results.map);
@@ -320,11 +337,11 @@ fn chosen<'a>(
                     .iter()
                     .any(|other| other.abs_diff(*position) <= AROUND)
         });
-    let describe = |(_, pair)| operation(pair, clients, is_among(&cited, pair), &conflicting);
+    let describe = move |(_, pair)| operation(pair, clients, is_among(&cited, pair), &conflicting);
     let later = later.into_iter().take(MAX_LATER);
     (
-        shown.into_iter().map(describe).collect(),
-        later.map(describe).collect(),
+        shown.into_iter().map(&describe).collect(),
+        later.map(describe),
     )
 }
 
