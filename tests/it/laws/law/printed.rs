@@ -27,6 +27,10 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
     if check == Check::ChallengeRepeats {
         // The command without a seed is the advice to try other runs.
         commands.retain(|command| command.contains(" --seed "));
+        if commands.is_empty() && outcome.code != 0 {
+            // A further run that fails after the official ones is repeated by its schedule.
+            commands = terminal::commands(&outcome.text, "test");
+        }
         tally.check(check, commands.len() == 1, || outcome.shown());
     }
     if let (0, Some(printed)) = (outcome.code, commands.first())
