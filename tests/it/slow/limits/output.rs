@@ -291,7 +291,7 @@ fn services_neither_store_nor_send_without_a_limit() {
 #[test]
 #[ignore = "slow"]
 fn steps_that_change_many_entries_are_bounded() {
-    for (way, rate) in [("changes-2000", 40), ("changes-100", 300)] {
+    for (way, rate) in [("changes-2000", 40), ("changes-100", 150)] {
         let dir = run(
             way,
             PROTOCOL,
