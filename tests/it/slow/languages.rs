@@ -471,9 +471,9 @@ fn shrinking_a_nondeterministic_run_reports_how_often_it_fails() {
         "{printed}"
     );
     // The terminal omits that sentence if each run failed.
-    let page = sandbox.read("store/latest/index.html");
+    let links = sandbox.kept("links.js");
     assert!(
-        page.contains("Runs with this schedule differ: "),
+        links.contains("Runs with this schedule differ: "),
         "{printed}"
     );
 }
