@@ -4,8 +4,6 @@ use super::Kind::*;
 use super::Missing::*;
 use super::*;
 
-const ROLES: [Role; 3] = [Role::Alone, Role::Search, Role::Replay];
-
 /// Returns the answers of a run without faults and probes, in which reads succeeded. Writes ended in this way.
 fn some(operations: u64, missing: impl Into<Option<Missing>>) -> Answers {
     let missing: Option<Missing> = missing.into();
@@ -45,6 +43,13 @@ impl Answers {
         Answers { probes, ..self }
     }
 
+    fn lacking(self, lack: Lack) -> Answers {
+        Answers {
+            lack: Some(lack),
+            ..self
+        }
+    }
+
     /// Lets only the final operations fail.
     fn in_the_end(self) -> Answers {
         Answers {
@@ -73,8 +78,8 @@ fn verdict(kinds: &[Kind], answers: &Answers, rules: Rules) -> &'static str {
     assert_eq!(judgement.failures.is_empty(), is_valid, "{kinds:?}");
     match judgement.ending {
         Ending::Valid if judgement.caveats.is_empty() => "valid",
-        Ending::Valid => "but",
-        Ending::Unknown if judgement.inconclusive.is_some() => "nothing",
+        Ending::Valid => "caveat",
+        Ending::Unknown if judgement.inconclusive.is_some() => "inconclusive",
         Ending::Unknown => "unknown",
         Ending::Invalid => "invalid",
         Ending::Broken if judgement.validity == Validity::False => "cut+invalid",
@@ -83,101 +88,82 @@ fn verdict(kinds: &[Kind], answers: &Answers, rules: Rules) -> &'static str {
 }
 
 #[test]
-fn each_role_gives_its_verdict() {
+fn each_finding_has_its_verdict_under_each_rule() {
     let never: &[Kind] = &[NeverSucceeded];
     #[rustfmt::skip]
-    let table: Vec<(&[Kind], Answers, &str)> = vec![
-        // findings, answers, verdicts alone, in a search and in a replay
-        (&[], all(), "valid valid valid"),
-        (&[BrokenInvariant], all(), "invalid invalid invalid"),
-        (&[BrokenProtocol], all(), "invalid invalid invalid"),
-        (&[BrokenPromise], all(), "invalid invalid invalid"),
-        (&[NoProgress], all(), "invalid invalid invalid"),
-        (&[TooFewSucceeded], all(), "invalid invalid invalid"),
-        (&[FailedCheck, NoOperation], none(0, None), "invalid invalid invalid"),
-        (&[IdleInvariant], all(), "unknown nothing unknown"),
-        (&[IdleInvariant, NoOperation], none(0, None), "unknown nothing unknown"),
-        (&[Unreadable], all(), "unknown unknown unknown"),
-        (&[NodeError], all(), "invalid invalid invalid"),
-        (&[Misconduct], all(), "invalid invalid invalid"),
-        (&[Stuck], all(), "but but but"),
-        (&[Doubt], all(), "but but but"),
-        (&[UnusedOption], all(), "unknown nothing unknown"),
-        (&[Stuck, NeverSucceeded], none(3, Failed).with_faults(), "nothing nothing nothing"),
+    let runs: Vec<(&str, &[Kind], Answers)> = vec![
+        ("no finding", &[], all()),
+        ("broken-invariant", &[BrokenInvariant], all()),
+        ("broken-protocol", &[BrokenProtocol], all()),
+        ("lost-value", &[BrokenPromise], all()),
+        ("stuck", &[NoProgress], all()),
+        ("stuck, with an excuse", &[Stuck], all()),
+        ("unavailable", &[TooFewSucceeded], all()),
+        ("failed-check, no operation", &[FailedCheck, NoOperation], none(0, None)),
+        ("node-error", &[NodeError], all()),
+        ("logged-panic", &[Panic], all()),
+        ("dirty-write", &[Misconduct], all()),
+        ("late", &[Doubt], all()),
+        ("unanswered", &[Unanswered], all()),
+        ("inherited-data", &[InheritedData], all()),
+        ("outside-data", &[OutsideData], all()),
+        ("delayed-loop", &[DelayedLoop], all()),
+        ("unreadable", &[Unreadable], all()),
+        ("idle-invariant", &[IdleInvariant], all().probed(Probes::Passed)),
+        ("unused-choice", &[UnusedOption], all().probed(Probes::Passed)),
         // An early end explains what is missing, but not a safety violation.
-        (&[CutShort], all(), "cut cut cut"),
-        (&[RefusedStart, NodeError], none(0, None), "cut+invalid cut+invalid cut+invalid"),
-        (&[CutShort, NeverSucceeded, TooFewSucceeded], some(9, NoData), "cut cut cut"),
-        (&[CutShort, BrokenPromise], none(1, Failed), "cut cut cut"),
-        (&[CutShort, BrokenPromise], all(), "cut+invalid cut+invalid cut+invalid"),
+        ("cut-short", &[CutShort], all()),
+        ("cut-short, node-error", &[RefusedStart, NodeError], none(0, None)),
+        ("cut-short, unavailable", &[CutShort, NeverSucceeded, TooFewSucceeded], some(9, NoData)),
+        ("cut-short, lost-value", &[CutShort, BrokenPromise], all()),
+        ("cut-short, lost-value, no success", &[CutShort, BrokenPromise], none(1, Failed)),
         // A function never succeeded, and its probes decide.
-        (never, some(9, Rejected), "invalid invalid invalid"),
-        (never, none(507, Failed).probed(Probes::Passed), "nothing nothing but"),
-        (never, some(9, Refused).with_faults().probed(Probes::Passed), "nothing nothing but"),
-        (&[Stuck, NeverSucceeded], none(1, Refused).probed(Probes::Failed), "invalid invalid invalid"),
-        (&[Stuck, NeverSucceeded], some(99, Failed).with_faults().probed(Probes::Failed), "invalid invalid invalid"),
-        (&[Stuck, NeverSucceeded], some(9, NoData).probed(Probes::Passed), "nothing nothing but"),
-        // Without probes, only a run without faults has Maelstrom's verdict.
-        (never, some(9, NoData), "nothing nothing but"),
-        (never, none(2, NoData), "nothing nothing but"),
-        (never, none(2, Refused), "invalid nothing but"),
-        (never, none(1, Failed), "invalid nothing nothing"),
-        (never, some(9, Failed), "invalid nothing but"),
-        (never, some(40, Failed).with_faults(), "nothing nothing but"),
-        (never, none(507, Refused), "invalid nothing nothing"),
-        (never, none(507, Failed).with_faults(), "nothing nothing nothing"),
-        (never, some(51, NoData), "nothing nothing nothing"),
-        (&[BrokenPromise, NeverSucceeded], none(99, Failed).with_faults(), "invalid nothing nothing"),
+        ("write is not supported", never, some(9, Rejected)),
+        ("all fail, probes pass", never, none(507, Failed).probed(Probes::Passed)),
+        ("faults stop writes, probes pass", never, some(9, Refused).with_faults().probed(Probes::Passed)),
+        ("all refused, probes fail", &[Stuck, NeverSucceeded], none(1, Refused).probed(Probes::Failed)),
+        ("no data, stuck follower", &[Stuck, NeverSucceeded], some(9, NoData).probed(Probes::Passed)),
+        ("no data, no probes", never, some(9, NoData)),
+        ("no data, no probes, long", never, some(51, NoData)),
+        ("all refused, no probes", never, none(2, Refused)),
+        ("all fail, no probes", never, none(1, Failed)),
+        ("writes fail, no probes", never, some(9, Failed)),
+        ("faults stop writes, no probes", never, some(40, Failed).with_faults()),
+        ("lost-value, no success", &[BrokenPromise, NeverSucceeded], none(99, Failed).with_faults()),
         // The checker found too little.
-        (&[NothingChecked], all(), "unknown nothing nothing"),
-        (&[NothingChecked], all().probed(Probes::Passed), "unknown nothing nothing"),
-        (&[NothingChecked], some(2, None), "unknown nothing but"),
-        (&[NothingChecked], some(2, Failed).in_the_end(), "unknown nothing nothing"),
-        (&[NothingChecked], some(2, Rejected).in_the_end(), "unknown unknown unknown"),
-        (&[NothingChecked, NeverSucceeded], none(9, Failed).with_faults(), "nothing nothing but"),
-        (&[NoOperation], none(0, None), "but nothing but"),
+        ("undecided, probes pass", &[NothingChecked], all().probed(Probes::Passed)),
+        ("undecided, no probes", &[NothingChecked], some(2, None)),
+        ("no dependencies, probes pass", &[NothingChecked], all().lacking(Lack::Dependencies).probed(Probes::Passed)),
+        ("final reads fail", &[NothingChecked], some(2, Failed).in_the_end().probed(Probes::Passed)),
+        ("final reads are not supported", &[NothingChecked], some(2, Rejected).in_the_end()),
+        ("no-operation, probes pass", &[NoOperation], none(0, None).probed(Probes::Passed)),
+        ("no-operation, no probes", &[NoOperation], none(0, None)),
     ];
-    for (kinds, answers, expected) in table {
-        let found = ROLES.map(|role| verdict(kinds, &answers, rules_for(role)));
-        assert_eq!(found.join(" "), expected, "{kinds:?}, {answers:?}");
-    }
-}
+    let search = rules_for(Role::Search);
+    let replay = rules_for(Role::Replay);
+    #[rustfmt::skip]
+    let columns = [
+        ("alone", rules_for(Role::Alone)),
+        ("search", search),
+        ("replay", replay),
+        ("smallest", Rules { is_shrunk: true, ..replay }),
+        ("regression", Rules { is_shrunk: true, tries_neighbours: true, ..replay }),
+        ("tolerant", Rules { tolerates_unknown: true, ..search }),
+        ("lenient", Rules { role: Role::Search, ..Rules::lenient() }),
+    ];
 
-#[test]
-fn rules_decide_what_errors_and_failed_probes_mean() {
-    for (errors, expected) in [
-        (ErrorRule::Warn, "but"),
-        (ErrorRule::Fail, "invalid"),
-        (ErrorRule::Tolerate, "valid"),
-    ] {
-        let rules = Rules {
-            errors,
-            ..Rules::default()
-        };
-        assert_eq!(verdict(&[NodeError], &all(), rules), expected);
+    let row = |name: &str, cells: &[&str]| {
+        let cells: String = cells.iter().map(|cell| format!("{cell:<14}")).collect();
+        format!("{name:<36}{}\n", cells.trim_end())
+    };
+    let mut table = row("run", &columns.map(|(name, _)| name));
+    for (name, kinds, answers) in runs {
+        table += &row(
+            name,
+            &columns.map(|(_, rules)| verdict(kinds, &answers, rules)),
+        );
     }
-    let rules = Rules {
-        tolerates_unknown: true,
-        ..Rules::default()
-    };
-    let dead = none(9, Failed).probed(Probes::Failed);
-    assert_eq!(verdict(&[Stuck, NeverSucceeded], &dead, rules), "nothing");
-    assert_eq!(
-        verdict(&[NoProgress, NeverSucceeded], &dead, rules),
-        "invalid"
-    );
-}
-
-#[test]
-fn a_smallest_run_of_any_size_may_show_too_little_unless_nodes_are_mute() {
-    let rules = Rules {
-        is_shrunk: true,
-        ..rules_for(Role::Replay)
-    };
-    let verdict = |answers: Answers| verdict(&[NeverSucceeded], &answers, rules);
-    assert_eq!(verdict(some(84, NoData)), "but");
-    assert_eq!(verdict(none(40, Failed).with_faults()), "but");
-    assert_eq!(verdict(none(84, Failed)), "nothing");
+    insta::assert_snapshot!("verdicts", table);
 }
 
 #[test]
