@@ -107,6 +107,7 @@ pub mod guide;
 mod hooks;
 #[doc(hidden)]
 pub mod internal;
+mod latency;
 mod line_limit;
 pub mod log;
 mod message;
@@ -136,7 +137,7 @@ pub use glomer_macros::{Parts, every, handler, handlers};
 /// The items that most nodes need.
 pub mod prelude {
     pub use crate::OrError as _;
-    pub use crate::sim::Program;
+    pub use crate::node::program::Program;
     pub use crate::{Body, Context, Error, Message, Parts, Shared, every, handler, handlers};
 }
 

@@ -5,6 +5,7 @@
 mod due;
 mod init;
 mod periodic;
+pub(crate) mod program;
 mod role;
 mod step;
 

@@ -6,12 +6,12 @@ use std::time::Duration;
 
 use super::cluster::Cluster;
 use super::invariant::{Invariant, Turn};
-use super::latency::Latency;
 use super::network::Delivery;
-use super::program::Program;
 use super::simulation::{Options, Simulation};
+use crate::latency::Latency;
 use crate::log::Level;
 use crate::message::Init;
+use crate::node::program::Program;
 use crate::services::simulated::{self, Service};
 
 /// The default timeout of clients, as in Maelstrom.

@@ -3,11 +3,11 @@
 use std::panic::{self, AssertUnwindSafe};
 use std::time::Duration;
 
-use super::crash::Crash;
 use super::history::Operation;
 use super::invariant::Violation;
 use super::journal::Journal;
 use super::outages::Outage;
+use crate::disk::crash::Crash;
 use crate::hooks::StepRecord;
 
 /// A cluster whose test fails.

@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use super::cluster::Cluster;
-use super::disk::Health;
 use super::idle_faults::Awaited;
-use super::latency::Latency;
 use super::network::{Handling, Held};
 use super::outages::OutageKind;
 use super::passage::Dropped;
 use super::warning::warn;
+use crate::disk::simulated::Health;
+use crate::latency::Latency;
 
 /// # Network faults
 impl<S> Cluster<S> {

@@ -1,16 +1,16 @@
 //! Runs nodes in virtual time, for any simulation of the rest of the world.
 
 use super::clock::Clock;
-use super::crash::{Crash, CrashCause};
-use super::disk::{DiskModel, DiskUse, Failed, Health, SimulatedDisk};
-use super::latency::{Latency, nanos};
-use super::program::Program;
 use crate::core::{Contents, Output};
+use crate::disk::crash::{Crash, CrashCause};
+use crate::disk::simulated::{DiskModel, DiskUse, Failed, Health, SimulatedDisk};
 use crate::hooks::{
     Cases, Choices, Chooser, Chosen, Recorded, StateBudget, StateChanges, StepReport, Trigger,
 };
+use crate::latency::{Latency, nanos};
 use crate::line_limit;
 use crate::log::{Level, Record};
+use crate::node::program::Program;
 use crate::node::{AnyNode, DueTimers, OVER};
 use crate::registry::{StartError, StateType};
 use crate::rng::Rng;

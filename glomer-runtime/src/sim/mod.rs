@@ -261,9 +261,7 @@ mod client;
 mod clock;
 mod cluster;
 mod connections;
-mod crash;
 mod diagram;
-pub(crate) mod disk;
 pub(crate) mod failure;
 mod faults;
 mod history;
@@ -273,12 +271,10 @@ mod idle_faults;
 pub(crate) mod invariant;
 mod journal;
 pub(crate) mod lanes;
-mod latency;
 mod network;
 pub(crate) mod outages;
 mod packet;
 mod passage;
-pub(crate) mod program;
 mod recorder;
 pub(crate) mod search;
 mod simulation;
@@ -286,22 +282,22 @@ mod traffic;
 pub(crate) mod warning;
 pub(crate) mod world;
 
+pub use crate::disk::crash::{Crash, CrashCause, NodeStep};
+pub use crate::disk::simulated::Health;
 pub use crate::hooks::Chosen;
+pub use crate::latency::Latency;
+pub use crate::node::program::Program;
 pub use crate::services::simulated as service;
 pub use builder::Builder;
 pub use changes::{ChangedFate, MessageChange};
 pub use check::{check, find_seed};
 pub use client::Client;
 pub use cluster::Cluster;
-pub use crash::{Crash, CrashCause, NodeStep};
-pub use disk::Health;
 pub use history::{Operation, Pending};
 pub use invariant::{CheckedState, Invariant, Turn};
 pub use journal::{Entry, EntryKind, Journal};
-pub use latency::Latency;
 pub use network::{Delivery, Held};
 pub use passage::{Dropped, Fate, MessageId};
-pub use program::Program;
 pub use traffic::{Tally, Traffic};
 
 // Plumbing that `Cluster` shares with the workbench. `Network` depends neither on nodes nor on
@@ -310,14 +306,13 @@ pub use traffic::{Tally, Traffic};
 pub use self::{
     check::{catch_failure, command_for},
     clock::Clock,
-    disk::DiskUse,
     host::{Host, node_seed},
     invariant::Violation,
     network::{Handling, Network, Role, Treatment},
     passage::{Address, Passage},
 };
 #[doc(hidden)]
-pub use crate::hooks::Chooser;
+pub use crate::{disk::simulated::DiskUse, hooks::Chooser};
 
 use std::time::Duration;
 

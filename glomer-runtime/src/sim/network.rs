@@ -3,8 +3,8 @@
 use super::changes::{Changes, MessageChange};
 use super::connections::Connections;
 use super::holds::{Holds, Waiting};
-use super::latency::{Latency, nanos};
 use super::passage::{Address, Dropped, Fate, MessageId, Passage};
+use crate::latency::{Latency, nanos};
 use crate::rng::{Rng, seed_at};
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, HashMap, VecDeque};

@@ -11,10 +11,10 @@ use serde::{Deserialize, Serialize};
 use super::input::{Input, Line};
 use super::stderr::Stderr;
 use super::stdout::{BoxError, OUTPUT_BATCH, Stdout, ends};
+use crate::disk::simulated::{DiskModel, DiskReport};
 use crate::hooks::{Chooser, Recorded, TurnReport, TurnReporter};
 use crate::log::excerpt;
 use crate::node::AnyNode;
-use crate::sim::disk::{DiskModel, DiskReport};
 
 /// The sender of turns.
 const CLOCK: &str = "clock";

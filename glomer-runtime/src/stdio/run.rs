@@ -20,7 +20,7 @@ use crate::line_limit;
 use crate::log::Level;
 use crate::message::Init;
 use crate::node::AnyNode;
-use crate::sim::Program;
+use crate::node::program::Program;
 
 /// How long the last log records wait for room on standard error.
 const FLUSH_TIMEOUT: Duration = Duration::from_millis(100);

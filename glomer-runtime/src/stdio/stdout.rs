@@ -10,9 +10,9 @@ use super::disk::{self, NodeDisk};
 use super::poll::wait;
 use super::stderr::Stderr;
 use crate::core::{Contents, Output};
+use crate::disk::crash::CrashCause;
+use crate::disk::simulated::{DiskModel, DiskReport, SimulatedDisk};
 use crate::node::{AnyNode, OVER};
-use crate::sim::CrashCause;
-use crate::sim::disk::{DiskModel, DiskReport, SimulatedDisk};
 
 /// The amount of output to collect before a write, in bytes. Together with the line that exceeds
 /// it, this usually fits an empty pipe on Linux (64 KiB). So the node continues while its reader

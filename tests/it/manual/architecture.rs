@@ -45,3 +45,18 @@ fn a_folder_of_the_engine_imports_only_from_the_rows_below_it() {
         }
     }
 }
+
+#[test]
+fn the_framework_does_not_import_its_simulator() {
+    let runtime = root().join("glomer-runtime/src");
+    for file in files(&runtime, "rs") {
+        // `internal` hands the simulator's plumbing to the workbench.
+        if file.starts_with(runtime.join("sim")) || file.ends_with("internal.rs") {
+            continue;
+        }
+        let text = read(&file);
+        let mut code = text.lines().filter(|line| !line.trim().starts_with("//"));
+        let import = code.find(|line| line.contains("crate::sim"));
+        assert_eq!(import, None, "{}", file.display());
+    }
+}

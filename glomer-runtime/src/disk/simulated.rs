@@ -1,8 +1,8 @@
 //! The disk of a simulated node: memory that survives a crash of the node.
 
 use super::crash::{Crash, CrashCause};
-use super::latency::Latency;
 use crate::core::{Action, Contents, Output};
+use crate::latency::Latency;
 use crate::rng::{RandomStream, Rng};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
@@ -45,8 +45,8 @@ pub struct DiskUse {
 /// to the next.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct DiskModel {
-    pub(super) latency: Latency,
-    pub(super) random: RandomStream,
+    pub(crate) latency: Latency,
+    pub(crate) random: RandomStream,
     /// The writes so far.
     pub used: DiskUse,
 }
@@ -90,8 +90,8 @@ pub(crate) struct SimulatedDisk {
     /// The number of held steps that invariants have seen.
     seen: usize,
     sync: Option<PendingSync>,
-    pub(super) health: Health,
-    pub(super) model: DiskModel,
+    pub(crate) health: Health,
+    pub(crate) model: DiskModel,
     /// The writes that became durable, for a driver that copies them to a real disk.
     pub(crate) landed: Option<Output>,
 }
@@ -217,25 +217,25 @@ impl SimulatedDisk {
     }
 
     /// Returns when the current sync ends, unless [`note_end`](Self::note_end) has noted its end.
-    pub(super) fn due(&self) -> Option<Duration> {
+    pub(crate) fn due(&self) -> Option<Duration> {
         let sync = self.sync.as_ref().filter(|sync| !sync.is_noted);
         sync.map(|sync| sync.due)
     }
 
     /// Notes that a sync has ended, if it has. The caller then calls [`pass`](Self::pass).
-    pub(super) fn note_end(&mut self, now: Duration) {
+    pub(crate) fn note_end(&mut self, now: Duration) {
         if let Some(sync) = self.sync.as_mut().filter(|sync| sync.due <= now) {
             sync.is_noted = true;
         }
     }
 
     /// Returns whether a write is not durable yet.
-    pub(super) fn is_busy(&self) -> bool {
+    pub(crate) fn is_busy(&self) -> bool {
         self.sync.is_some()
     }
 
     /// Notes that invariants have seen the node. `has_more` says whether it has writes that it has not passed yet.
-    pub(super) fn note_seen(&mut self, has_more: bool) {
+    pub(crate) fn note_seen(&mut self, has_more: bool) {
         self.seen = self.held.len() + usize::from(has_more);
     }
 
@@ -268,7 +268,7 @@ impl SimulatedDisk {
     }
 
     /// Erases all data after a crash, and returns it.
-    pub(super) fn wipe(&mut self) -> Contents {
+    pub(crate) fn wipe(&mut self) -> Contents {
         std::mem::take(&mut self.durable)
     }
 

@@ -115,7 +115,7 @@ impl Crash {
         !self.lost.is_empty() || !self.unsent.is_empty() || !self.unsynced.is_empty()
     }
 
-    pub(super) fn lose_writes(&mut self, output: &Output) {
+    pub(crate) fn lose_writes(&mut self, output: &Output) {
         for action in output.actions() {
             if let Action::Write(writes) = action {
                 self.lost
@@ -124,7 +124,7 @@ impl Crash {
         }
     }
 
-    pub(super) fn lose_messages(&mut self, output: &Output) {
+    pub(crate) fn lose_messages(&mut self, output: &Output) {
         let messages = output.messages();
         self.unsent
             .extend(messages.map(|message| (message.kind.to_owned(), message.dest.to_owned())));

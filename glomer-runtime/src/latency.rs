@@ -1,4 +1,4 @@
-//! The latency of messages.
+//! The latency of messages and of simulated disks.
 
 use crate::rng::Rng;
 use serde::{Deserialize, Serialize};
@@ -77,14 +77,14 @@ impl Latency {
     }
 
     /// Multiplies the distribution by a factor.
-    pub(super) fn times(self, factor: f64) -> Latency {
+    pub(crate) fn times(self, factor: f64) -> Latency {
         Latency {
             mean: self.mean.mul_f64(factor),
             ..self
         }
     }
 
-    pub(super) fn is_random(&self) -> bool {
+    pub(crate) fn is_random(&self) -> bool {
         self.shape != Shape::Constant
     }
 
@@ -95,7 +95,7 @@ impl Latency {
 
     /// Returns a latency in nanoseconds. Like Maelstrom, multiplies it by `factor` before
     /// truncating it to whole milliseconds.
-    pub(super) fn sample_nanos(&self, rng: &mut Rng, factor: f64) -> u64 {
+    pub(crate) fn sample_nanos(&self, rng: &mut Rng, factor: f64) -> u64 {
         let mean = nanos(self.mean);
         let unit = match mean % MILLISECOND {
             0 => MILLISECOND,
@@ -127,7 +127,7 @@ impl fmt::Display for Latency {
 }
 
 /// Converts a time to nanoseconds. u64 holds 584 years; longer times become its maximum.
-pub(super) fn nanos(time: Duration) -> u64 {
+pub(crate) fn nanos(time: Duration) -> u64 {
     u64::try_from(time.as_nanos()).unwrap_or(u64::MAX)
 }
 

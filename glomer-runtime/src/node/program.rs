@@ -1,4 +1,4 @@
-//! What a simulated node runs, for any type of state.
+//! What a node runs, for any type of state.
 
 use std::fmt;
 use std::rc::Rc;
@@ -14,12 +14,12 @@ use crate::registry::{Part, StartError};
 #[derive(Clone)]
 pub struct Program {
     /// Creates the node from its seed.
-    pub(super) make: Rc<dyn Fn(u64) -> Made>,
+    pub(crate) make: Rc<dyn Fn(u64) -> Made>,
     /// Whether the node uses memory as its disk.
-    pub(super) forgets: bool,
+    pub(crate) forgets: bool,
 }
 
-pub(super) type Made = Result<AnyNode, StartError>;
+pub(crate) type Made = Result<AnyNode, StartError>;
 
 impl Program {
     /// Returns the program of nodes with the state type `S`, which starts with its default.
