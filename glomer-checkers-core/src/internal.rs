@@ -11,6 +11,7 @@ pub use crate::history::excerpt::{Excerpt, error_in_words};
 pub use crate::history::typed::cast::{Cast, SENT_TO, TypedHistoryExt};
 pub use crate::line_limit::LineLimit;
 pub use crate::verdict::internal::{Prominence, ReasonExt, Sentence, Subject, Topic, VerdictExt};
+pub use crate::verdict::name::Name;
 pub use crate::verdict::phrase::{Form, Part, Phrase};
 pub use crate::words::*;
 

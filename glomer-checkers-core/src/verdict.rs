@@ -2,6 +2,7 @@
 
 mod free_text;
 pub(crate) mod internal;
+pub(crate) mod name;
 pub(crate) mod phrase;
 
 use std::borrow::Cow;
@@ -14,6 +15,7 @@ use std::time::Duration;
 use serde::Serialize;
 
 use self::internal::{Prominence, ReasonExt, Subject, Topic};
+use self::name::Name;
 use crate::edn::Edn;
 use crate::history::History;
 use crate::verdict::phrase::{Part, Phrase, aside, phrase};
@@ -92,6 +94,7 @@ pub fn merge_validity(verdicts: impl IntoIterator<Item = Validity>) -> Validity 
 /// ```
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Reason {
+    name: Name,
     headline: String,
     kind: Option<Cow<'static, str>>,
     /// A more general kind, of which this reason is a case.
@@ -158,6 +161,7 @@ impl Reason {
     #[track_caller]
     pub fn new(headline: impl Into<String>) -> Reason {
         Reason {
+            name: Name::CustomCheck,
             headline: headline.into(),
             kind: None,
             general_kind: None,
@@ -262,6 +266,12 @@ impl Reason {
     pub fn accepted_by_maelstrom(mut self) -> Reason {
         self.acceptance = Some(MAELSTROM_ACCEPTS);
         self
+    }
+
+    /// Returns the stable name of the finding, such as `lost-value`. The reasons of a custom checker have the name
+    /// `custom-check`.
+    pub fn name(&self) -> &'static str {
+        self.name.as_str()
     }
 
     /// Sets the text that groups runs that fail in the same way. Needed only if their headlines

@@ -171,6 +171,8 @@ def refusal(kind):
     is_write = kind in ("broadcast", "add", "txn", "write")
     if has("waits-for-leader") and now < 1_000_000_000:
         return error(11)
+    if has("crashes-at-first") and now < 1_000_000_000:
+        return error(13)
     if requests % 10 and (is_write and has("refuses-writes") or kind == "read" and has("refuses-reads")):
         return error(11)
     if requests % 2 and kind == "txn" and has("conflicts"):

@@ -5,9 +5,9 @@ use std::str::FromStr;
 
 use crate::edn::Edn;
 use crate::history::{History, Op, OpType, lacks_result};
+use crate::verdict::name::Name;
 
 use super::Verdict;
-use crate::verdict::Reason;
 
 /// The share of operations that must succeed.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -98,7 +98,9 @@ pub fn availability(history: &History, expected: Option<Availability>) -> Verdic
         "{oks} of {invocations} succeeded; at least {} % must.",
         100.0 * least
     );
-    let reason = Reason::new("too few operations succeeded").because(text, []);
+    let reason = Name::Unavailable
+        .reason("too few operations succeeded")
+        .because(text, []);
     verdict.because(match history.client_ops().filter(|op| found_no_data(op)).count() {
         0 => reason,
         count => {

@@ -10,6 +10,7 @@ use super::final_reads;
 use crate::edn::Edn;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
 use crate::verdict::internal::ReasonExt;
+use crate::verdict::name::Name;
 use crate::verdict::{Reason, Validity, Verdict};
 use crate::words::{counted, entry, not_proved};
 
@@ -246,9 +247,9 @@ pub fn counter_at_any_time<Op, Output>(
         .figure("error-count", wrong.len())
         .figure("errors", Edn::list(errors));
     if reads.is_empty() {
-        return verdict.because(Reason::new(
-            "no read succeeded, so the history is inconclusive",
-        ));
+        return verdict.because(
+            Name::Inconclusive.reason("no read succeeded, so the history is inconclusive"),
+        );
     }
     let Some((read, sum, min, max)) = wrong.first() else {
         return order::with_order(verdict, history, &reads, what);
@@ -267,16 +268,17 @@ pub fn counter_at_any_time<Op, Output>(
     let who = history.node_phrase(read.process);
     let index = read.start.index;
     let end = read.end;
-    let reason = Reason::new(if sum < min {
-        format!("a read returned {sum}, but the sum was at least {min}")
-    } else {
-        format!("a read returned {sum}, but at most {max} was possible")
-    })
-    .of_kind(IMPOSSIBLE)
-    .because(
-        format!("{who} returned {sum} at {end} (operation {index})."),
-        [index],
-    );
+    let reason = Name::WrongSum
+        .reason(if sum < min {
+            format!("a read returned {sum}, but the sum was at least {min}")
+        } else {
+            format!("a read returned {sum}, but at most {max} was possible")
+        })
+        .of_kind(IMPOSSIBLE)
+        .because(
+            format!("{who} returned {sum} at {end} (operation {index})."),
+            [index],
+        );
     let reason = if sum < min {
         reason.because(
             format!("The additions that were acknowledged before it began sum to {min}."),
@@ -398,7 +400,8 @@ fn between_sums<Op, Output>(
         ),
         None => "No choice among the additions of that time gives this sum.".to_owned(),
     };
-    Reason::new(IMPOSSIBLE)
+    Name::WrongSum
+        .reason(IMPOSSIBLE)
         .of_kind(IMPOSSIBLE)
         .because(
             format!("{who} returned {sum} at {end}."),
@@ -460,7 +463,7 @@ fn out_of_bounds<Op, Output>(
                     "{who} returned {sum} at {at} (operation {index}). By then, the additions \
                      allowed {min} to {max}."
                 );
-                let reason = Reason::new(IMPOSSIBLE).of_kind(IMPOSSIBLE);
+                let reason = Name::WrongSum.reason(IMPOSSIBLE).of_kind(IMPOSSIBLE);
                 let mut reason = reason.because(text, [index]);
                 let explains = |delta: i64| (min..=max).contains(&(sum - i128::from(delta)));
                 refused.retain(|(addition, delta)| addition.invoked < at && explains(*delta));
@@ -497,7 +500,12 @@ fn why<Op, Output>(
     let lowest = acceptable.first()?.0;
     let highest = acceptable.last()?.1;
     let whose = node.unwrap_or("a final read");
-    let reason = Reason::new(if read < lowest {
+    let name = if read < sum {
+        Name::LowSum
+    } else {
+        Name::WrongSum
+    };
+    let reason = name.reason(if read < lowest {
         format!("the sum of {whose} is {} too low", lowest - read)
     } else if read > highest {
         format!("the sum of {whose} is {} too high", read - highest)

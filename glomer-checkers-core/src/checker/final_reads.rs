@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::history::typed::TypedHistory;
 use crate::verdict::Reason;
+use crate::verdict::name::Name;
 use crate::words::listed;
 
 /// Maximum number of nodes that the reason names.
@@ -29,7 +30,7 @@ pub(super) fn all_failed<Op, Output>(history: &TypedHistory<Op, Output>) -> Opti
     if nodes.len() > MAX_NAMED {
         named.push(&others);
     }
-    Some(Reason::new("no final read succeeded").because(
+    Some(Name::Inconclusive.reason("no final read succeeded").because(
         format!(
             "The final reads from {} all failed, so the run does not show what the nodes hold.",
             listed(&named)

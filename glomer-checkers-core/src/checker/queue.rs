@@ -10,6 +10,7 @@ use crate::edn::Edn;
 use crate::history::Excerpt;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
 use crate::verdict::internal::ReasonExt;
+use crate::verdict::name::Name;
 use crate::verdict::phrase::{Form, Part, aside, phrase};
 use crate::verdict::{Reason, Validity, Verdict};
 
@@ -267,7 +268,7 @@ where
         verdict = verdict.because(reason.and_others(lost.len() - 1, "element"));
     }
     if elements.is_empty() {
-        verdict = verdict.because(Reason::new("no element was enqueued or dequeued"));
+        verdict = verdict.because(Name::Inconclusive.reason("no element was enqueued or dequeued"));
     }
     verdict
 }
@@ -298,8 +299,10 @@ fn says_empty(error: &Edn) -> bool {
 fn made_up<Op, Output>(history: &TypedHistory<Op, Output>, element: &Element) -> Reason {
     let shown = Excerpt(&element.value);
     let mut reason = match element.attempts.first() {
-        None => Reason::new(format!("element {shown} was dequeued, but never enqueued")),
-        Some(_) => Reason::new(format!(
+        None => {
+            Name::UnwrittenValue.reason(format!("element {shown} was dequeued, but never enqueued"))
+        }
+        Some(_) => Name::UnwrittenValue.reason(format!(
             "element {shown} was dequeued before it was enqueued"
         )),
     };
@@ -337,15 +340,18 @@ fn too_often<Op, Output>(history: &TypedHistory<Op, Output>, element: &Element) 
         Excerpt(&element.value)
     );
     let out = element.out.iter().take(enqueues + 1);
-    out.fold(Reason::new(headline), |reason, (at, index, process)| {
-        let who = history.node_phrase(*process);
-        reason.says(phrase!(
-            "{} returned it at {} ({}).",
-            who,
-            *at,
-            aside(*index)
-        ))
-    })
+    out.fold(
+        Name::Duplicate.reason(headline),
+        |reason, (at, index, process)| {
+            let who = history.node_phrase(*process);
+            reason.says(phrase!(
+                "{} returned it at {} ({}).",
+                who,
+                *at,
+                aside(*index)
+            ))
+        },
+    )
 }
 
 fn missing(element: &Element, is_empty: bool, taken: usize, unknown_drain: bool) -> Reason {
@@ -354,7 +360,7 @@ fn missing(element: &Element, is_empty: bool, taken: usize, unknown_drain: bool)
     } else {
         "a copy of "
     };
-    let mut reason = Reason::new(format!(
+    let mut reason = Name::LostValue.reason(format!(
         "{copy}element {} was never dequeued",
         Excerpt(&element.value)
     ));

@@ -24,6 +24,7 @@ use crate::history::Excerpt;
 use crate::history::excerpt::error_in_words;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
 use crate::verdict::internal::{Prominence, ReasonExt};
+use crate::verdict::name::Name;
 use crate::verdict::phrase::{Phrase, aside, phrase};
 use crate::verdict::{Carried, Lack, Reason, Validity, Verdict};
 use crate::words::{counted, entry, entry_as};
@@ -306,7 +307,8 @@ fn refused_but_read<Op, Output, E: Clone + Into<Edn>>(
         "value {} was read, but its addition failed",
         Excerpt(&edn(value))
     );
-    let reason = Reason::new(headline)
+    let reason = Name::AbortedRead
+        .reason(headline)
         .of_kind("a value was read whose addition failed")
         .says(refusal)
         .says(was_read(history, reader));
@@ -324,7 +326,8 @@ fn describe_made_up<E: Clone + Into<Edn>>(found: &MadeUp<'_, E>) -> Reason {
     } else {
         format!("value {shown} was read, but never added")
     };
-    Reason::new(headline)
+    Name::UnwrittenValue
+        .reason(headline)
         .of_kind("a value was read that no client had added")
         .says(phrase!(
             "The read of {} returned it ({}).",
@@ -449,7 +452,8 @@ fn lost_or_never_read<Op, Output, E: Clone + Into<Edn>>(
         .filter(|read| first.is_none_or(|first| first.invoked != *read))
         .and_then(|read| begun_at(history, read));
     let read = begun_at(history, *absent);
-    let mut reason = Reason::new(format!("value {shown} is lost"))
+    let mut reason = Name::LostValue
+        .reason(format!("value {shown} is lost"))
         .of_kind("value # is lost")
         .of_convergence();
     if let Some(known) = known {
@@ -493,14 +497,14 @@ fn never_read<Op, Output, E: Clone + Into<Edn>>(
     }
     let headline = match elements.len() {
         0 => {
-            return Some(Reason::new(
-                "no value was added, so the history is inconclusive",
-            ));
+            return Some(
+                Name::Inconclusive.reason("no value was added, so the history is inconclusive"),
+            );
         }
         1 => "the only added value is not in the last reads".to_owned(),
         count => format!("none of the {count} added values is in the last reads"),
     };
-    let reason = Reason::new(headline);
+    let reason = Name::LostValue.reason(headline);
     let known = elements
         .iter()
         .filter_map(|element| Some((element.known?.at, element)));

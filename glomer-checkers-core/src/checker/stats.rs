@@ -7,9 +7,10 @@ use rustc_hash::FxHashMap;
 use crate::edn::Edn;
 use crate::history::excerpt::error_in_words;
 use crate::history::{History, OpType, lacks_result};
+use crate::verdict::name::Name;
 
 use super::{Validity, Verdict};
-use crate::verdict::{Reason, merge_validity};
+use crate::verdict::merge_validity;
 use crate::words::counted;
 
 #[derive(Default)]
@@ -97,7 +98,7 @@ pub fn stats(history: &History) -> Verdict {
     );
     let never = never.into_iter().map(|(f, counts)| {
         if lacks_results(f) {
-            return Reason::new(format!("the history has no result of any `{f}`"));
+            return Name::Inconclusive.reason(format!("the history has no result of any `{f}`"));
         }
         let mut operations = history.client_ops().filter(|op| op.f == **f);
         let error = operations.find_map(|op| op.error.as_ref().filter(|error| !error.is_nil()));
@@ -108,7 +109,9 @@ pub fn stats(history: &History) -> Verdict {
             }
             (count, None) => format!("Clients tried {}.", counted(count, "time")),
         };
-        Reason::new(format!("no `{f}` succeeded")).because(text, [])
+        Name::NeverSucceeded
+            .reason(format!("no `{f}` succeeded"))
+            .because(text, [])
     });
     let verdict = all.verdict(valid).figure("by-f", shown);
     never.fold(verdict, Verdict::because)

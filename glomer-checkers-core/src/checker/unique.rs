@@ -4,6 +4,7 @@ use crate::edn::Edn;
 use crate::history::Excerpt;
 use crate::history::typed::{Moment, Operation, TypedHistory};
 use crate::verdict::internal::ReasonExt;
+use crate::verdict::name::Name;
 use crate::verdict::phrase::{aside, phrase};
 use crate::verdict::{Reason, Verdict};
 
@@ -99,6 +100,6 @@ fn again<Op, Output: Clone + Into<Edn> + Ord>(
             aside(operation.invoked.index)
         )
     };
-    let reason = Reason::new("the same id was given out more than once");
+    let reason = Name::Duplicate.reason("the same id was given out more than once");
     Some(reason.says(shown(earlier)).says(shown(later)))
 }

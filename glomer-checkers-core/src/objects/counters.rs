@@ -6,7 +6,8 @@ use super::question::ask;
 use crate::checker::{self, CounterOp};
 use crate::edn::Edn;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
-use crate::verdict::{Lack, Reason, Validity, Verdict};
+use crate::verdict::name::Name;
+use crate::verdict::{Lack, Validity, Verdict};
 
 /// Checks that a counter holds the sum of all additions.
 ///
@@ -38,7 +39,8 @@ fn check(history: &TypedHistory<AddOrRead, Edn>) -> Verdict {
         let any_read = |operation: &_| self::what(history, operation, false).ok()?;
         let verdict = checker::counter::with_lagging_reads(verdict, history, any_read);
         if verdict.validity() == Validity::True && adds_nothing(history) {
-            let reason = Reason::new("nothing was added, so the history is inconclusive");
+            let reason =
+                Name::Inconclusive.reason("nothing was added, so the history is inconclusive");
             return verdict.lacking(Lack::Results).because(reason);
         }
         return verdict;

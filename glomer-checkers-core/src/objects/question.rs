@@ -1,6 +1,7 @@
 //! Verdicts that wait for the user to correct the history, or to say what it means.
 
-use crate::verdict::{Reason, Validity, Verdict};
+use crate::verdict::name::Name;
+use crate::verdict::{Validity, Verdict};
 
 /// The figure with the question that an unknown verdict depends on.
 pub const QUESTION: &str = "question";
@@ -9,5 +10,5 @@ pub const QUESTION: &str = "question";
 pub(super) fn ask(question: &str) -> Verdict {
     Verdict::new(Validity::Unknown)
         .figure(QUESTION, question)
-        .because(Reason::new(question))
+        .because(Name::Unreadable.reason(question))
 }

@@ -4,6 +4,7 @@ use std::panic::Location;
 
 use serde::{Deserialize, Serialize};
 
+use super::name::Name;
 use super::phrase::{Phrase, phrase};
 use super::{Carried, ERROR, JEPSEN_ACCEPTS, Lack, Line, Reason, Validity, Verdict};
 use crate::edn::Edn;
@@ -60,6 +61,13 @@ pub trait ReasonExt {
     /// Adds a line after the evidence. A line about Maelstrom stays the last, so it can still be removed.
     #[must_use]
     fn conclude(self, sentence: &str) -> Reason;
+
+    /// Replaces the name.
+    #[must_use]
+    fn named(self, name: Name) -> Reason;
+
+    /// Returns the [name](Reason::name) as a value.
+    fn finding(&self) -> Name;
 
     /// Calls the missing value of the reason late, because it arrived after the checked history.
     #[must_use]
@@ -150,7 +158,7 @@ impl Verdict {
         if self.validity != Validity::True {
             return self;
         }
-        let reason = Reason::new(why).of_kind("the checker gave up");
+        let reason = Name::GaveUp.reason(why).of_kind("the checker gave up");
         self.undecided().because(reason)
     }
 }
@@ -172,6 +180,14 @@ impl Reason {
 }
 
 impl ReasonExt for Reason {
+    fn named(self, name: Name) -> Reason {
+        Reason { name, ..self }
+    }
+
+    fn finding(&self) -> Name {
+        self.name
+    }
+
     fn of_late_value(mut self) -> Reason {
         let carried = self
             .lines
@@ -180,7 +196,7 @@ impl ReasonExt for Reason {
         if let Some(Line::Carried(what)) = carried {
             self.headline = format!("value {} is late", crate::history::Excerpt(&what.value));
         }
-        self.of_kind("a value is late")
+        self.named(Name::Late).of_kind("a value is late")
     }
 
     fn conclude(mut self, sentence: &str) -> Reason {

@@ -2,7 +2,7 @@
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::typed::{Operation, Outcome};
-use glomer_checkers_core::internal::{Excerpt, ReasonExt, error_in_words};
+use glomer_checkers_core::internal::{Excerpt, Name, ReasonExt, error_in_words};
 use glomer_checkers_core::verdict::{Reason, Verdict};
 use glomer_runtime::Error;
 use serde_json::json;
@@ -57,10 +57,12 @@ fn reason(
             None => "did not send it back".to_owned(),
         },
     };
-    Reason::new("a node did not send back the value that it received").because(
-        format!("{node} received {sent} at {at} and {reply} (operation {index})."),
-        [index],
-    )
+    Name::WrongResult
+        .reason("a node did not send back the value that it received")
+        .because(
+            format!("{node} received {sent} at {at} and {reply} (operation {index})."),
+            [index],
+        )
 }
 
 impl Workload for Echo {

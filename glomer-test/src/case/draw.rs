@@ -12,7 +12,6 @@ use glomer_engine::internal::drivers::{FaultCourse, SearchSettings, up_to};
 use glomer_runtime::Rng;
 
 use super::ignored::targets_nodes;
-use super::rules::Rules;
 use super::{
     Case, Concurrency, DeliveryOrder, LatencyDist, NemesisTargets, NemesisTiming, duration, millis,
     seconds,
@@ -77,10 +76,6 @@ impl Case {
                 None
             },
             node_count: if self.swarm { None } else { self.node_count },
-            rules: Rules {
-                drew_latency: drawn.latency.is_some(),
-                ..self.rules
-            },
             swarm: false,
             draws_choices: true,
             drawn: drawn.in_few_words(),

@@ -12,12 +12,14 @@ use std::time::Duration;
 
 use clap::ValueEnum;
 use glomer_checkers_core::checker::{Availability, ConsistencyModel};
+use glomer_checkers_core::internal::Name;
 use glomer_engine::faults::{self, Faults};
 use glomer_engine::internal::Spared;
 use glomer_engine::internal::limits::{LONGEST, MAX_KEYS, MAX_NODES, MAX_TXN_LENGTH};
 use glomer_runtime::sim::Latency;
 
 use super::LatencyDist;
+use super::rules::Denied;
 
 /// How to read and write a value.
 #[derive(Debug)]
@@ -89,6 +91,40 @@ pub(super) const MODELS: Form<Vec<ConsistencyModel>> = Form {
     },
     text: |models| Vec::from_iter(models.iter().map(|model| model.name())).join(","),
 };
+
+pub const DENIED: Form<Denied> = Form {
+    read: |text| {
+        let sets: Result<Vec<_>, String> = text.split(',').map(str::trim).map(caveats).collect();
+        Ok(sets?.into_iter().flatten().collect())
+    },
+    text: |denied| {
+        let has_all = Name::caveats().all(|name| denied.contains(&name));
+        let named = denied.iter().filter(|name| !has_all || name.is_warning());
+        let words = has_all.then_some(ALL_CAVEATS).into_iter();
+        let words: Vec<&str> = words.chain(named.map(|name| name.as_str())).collect();
+        words.join(",")
+    },
+};
+
+/// The word that denies each caveat.
+const ALL_CAVEATS: &str = "caveats";
+
+fn caveats(word: &str) -> Result<Vec<Name>, String> {
+    if word == ALL_CAVEATS {
+        return Ok(Name::caveats().collect());
+    }
+    let problem = match Name::parse(word) {
+        Some(name) if Name::deniable().any(|other| other == name) => return Ok(vec![name]),
+        Some(_) => "is no caveat, and fails a test anyway",
+        None => "is not the name of a caveat",
+    };
+    let mut names: Vec<&str> = Name::deniable().map(Name::as_str).collect();
+    names.sort_unstable();
+    let names = names.join(", ");
+    Err(format!(
+        "`{word}` {problem}; use `{ALL_CAVEATS}` for all, or one of {names}"
+    ))
+}
 
 pub(super) const FAULTS: Form<Faults> = Form {
     read: |text| {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use glomer_checkers_core::internal::counted;
+use glomer_checkers_core::internal::{Name, counted};
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::faults::schedule::{PlannedFault, Schedule, TestCheck};
 use glomer_engine::faults::{
@@ -11,7 +11,6 @@ use glomer_engine::faults::{
 };
 use glomer_engine::workloads::{Broadcast, Kafka, LinKv, TxnListAppend, TxnRwRegister, Workload};
 
-use super::rules::Role;
 use super::{Case, ClockKind, InReplay, Style, seconds};
 
 /// Returns the names of those of these settings that a case has.
@@ -20,6 +19,14 @@ macro_rules! given {
         Vec::from_iter([$($case.$field.as_ref().map(|_| stringify!($field))),*].into_iter().flatten())
     };
 }
+
+/// The caveats that only probes find.
+const OF_PROBES: [Name; 4] = [
+    Name::Stuck,
+    Name::MissingWrite,
+    Name::NotReplicated,
+    Name::ProbeMiss,
+];
 
 /// Settings, whether a run ignores them, and the end of the sentence that says so.
 type Rule = (Vec<&'static str>, bool, String);
@@ -50,10 +57,8 @@ impl Case {
         let is_replay = plan.schedule.is_some();
         let without =
             |field: &str| format!("without {}; add that, or remove it", style.name(field));
-        let has_latency = self.latency.is_some()
-            || !plan.latency.mean().is_zero()
-            || self.rules.role == Role::Search;
-        let rules: [Rule; 4] = [
+        let has_latency = self.latency.is_some() || !plan.latency.mean().is_zero() || self.draws;
+        let rules: [Rule; 5] = [
             (
                 given!(self: nemesis_interval, nemesis_targets, nemesis_timing),
                 self.nemesis.is_none() && !is_replay,
@@ -75,6 +80,16 @@ impl Case {
                     "with {}, which implies progress; remove one of them",
                     style.name("require_failover")
                 ),
+            ),
+            (
+                given!(self: deny),
+                !plan.has_probes()
+                    && self
+                        .deny
+                        .iter()
+                        .flatten()
+                        .all(|name| OF_PROBES.contains(name)),
+                "on these caveats, because the run has no probes to find them".to_owned(),
             ),
         ];
         if let Some(error) = warnings(rules, style).into_iter().next() {
@@ -171,7 +186,7 @@ impl Case {
             (
                 given!(self: max_writes_per_key),
                 // In a search, a larger number keeps seeds from drawing a small one.
-                is_lin_kv && !plan.setting.has_few_writes() && self.rules.role != Role::Search,
+                is_lin_kv && !plan.setting.has_few_writes() && !self.draws,
                 on_workload() + ", unless it is at most 4",
             ),
             (

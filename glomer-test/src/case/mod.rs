@@ -19,6 +19,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use glomer_checkers_core::checker::{Availability, ConsistencyModel};
+use glomer_checkers_core::internal::Name;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::faults::schedule::Schedule;
 use glomer_engine::faults::{Faults, LinkKind, MessageChange};
@@ -27,7 +28,7 @@ use glomer_engine::workloads::{Asks, Topology};
 use glomer_runtime::sim::Latency;
 use serde::{Deserialize, Serialize};
 
-use self::rules::{ErrorRule, Rules};
+use self::rules::{Denied, ErrorRule, Rules};
 use self::table::{Entry, InReplay, table};
 
 pub use self::forms::{duration, millis, seconds};
@@ -57,6 +58,8 @@ table! {
         pub what_if: Vec<MessageChange>,
         /// Values of the node options.
         pub choices: BTreeMap<String, String>,
+        /// Whether the seed draws the settings that have no value. Otherwise, they have Maelstrom's defaults.
+        pub draws: bool,
         /// Whether the seed draws the other node options.
         pub draws_choices: bool,
         /// Whether nodes, rate, latency and the fault interval are only limits for the seed.
@@ -110,6 +113,7 @@ table! {
     require_progress: bool, BOOL, Applies, |plan, value| (plan.setting.requires_progress, plan.setting.requires_every_node) = (value, value);
     require_failover: bool, BOOL, Applies, |plan, value| { plan.setting.requires_failover = value; plan.setting.requires_every_node |= value };
     tolerate_panics: bool, BOOL, Applies;
+    deny: Denied, DENIED, Applies, |plan, value| plan.setting.requires_replication = value.contains(&Name::NotReplicated);
     consistency_models: Vec<ConsistencyModel>, MODELS, Applies, |plan, value| plan.setting.consistency_models = value;
     availability: Availability, parsed(), Applies;
 

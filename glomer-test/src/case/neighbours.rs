@@ -14,7 +14,7 @@ use glomer_engine::faults::plan::Plan;
 use glomer_engine::faults::schedule::{RunSize, Schedule};
 use glomer_runtime::Rng;
 
-use super::rules::{Role, Rules};
+use super::rules::Rules;
 use super::{Case, Concurrency, InReplay, duration};
 
 /// The usual number of runs of a regression test, including the recorded one.
@@ -113,9 +113,8 @@ impl Case {
             swarm: false,
             targets_of: None,
             rules: Rules {
-                role: Role::Search,
+                is_replay: false,
                 is_shrunk: false,
-                drew_latency: true,
                 ..self.rules
             },
             drawn: vec!["a whole run with the settings of the schedule".to_owned()],

@@ -7,7 +7,6 @@ use glomer_engine::faults::plan::Plan;
 use glomer_engine::faults::{Fault, Faults, Loss, Needs};
 use glomer_engine::internal::{AnyWorkload, drivers};
 
-use super::rules::Role;
 use super::{Case, Concurrency, numbered_nodes};
 
 /// Maximum number of clients for each node, if the user does not give a number.
@@ -19,8 +18,7 @@ impl Case {
     /// # Errors
     /// As [`plan`](Case::plan).
     pub fn of_seed(&self, workload: &AnyWorkload, seed: u64) -> Result<(Case, Plan), String> {
-        let draws = self.schedule.is_none() && (self.rules.role == Role::Search || self.swarm);
-        let case = if draws {
+        let case = if self.draws && self.schedule.is_none() {
             self.draw(workload, seed)
         } else {
             self.neighbour(seed)?
@@ -55,7 +53,6 @@ impl Case {
         setting.calms_down = self.calms_down || self.eventually.is_some();
         setting.faults_share_time = self.faults().any(|fault| fault.is_of_set());
         setting.requires_progress = self.probes != Some(false) && !self.rules.is_lenient;
-        setting.requires_replication = self.rules.requires_replication;
         // No node stays available without its replies. A schedule has recorded this setting.
         setting.loses_replies = workload.is_custom()
             && self.has_loss()

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use glomer_checkers_core::internal::Name;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::faults::schedule::{Schedule, TestCheck};
 use glomer_engine::faults::{Duplicate, Fault, Loss, Needs};
@@ -11,7 +12,6 @@ use serde::{Deserialize, Serialize};
 
 use super::forms::BOOL;
 use super::ignored::check_faults;
-use super::rules::Role;
 use super::{Case, DeliveryOrder, NodeProgram, Style};
 
 /// A case that replays a schedule.
@@ -53,8 +53,6 @@ impl Case {
         for (name, is_set) in [
             ("has-arguments", !self.args.is_empty()),
             ("calms-down", self.calms_down),
-            ("requires-replies", self.rules.requires_replies),
-            ("requires-replication", self.rules.requires_replication),
         ] {
             settings.extend(is_set.then(|| (name.to_owned(), true.to_string())));
         }
@@ -107,7 +105,7 @@ impl Case {
         let mut warnings = given.replaced(&plan, schedule, &recorded, style);
         self.rules.is_shrunk = schedule.is_shrunk;
         let mut case = self.replaying(Arc::clone(schedule), recorded.clone());
-        case.rules.role = Role::Replay;
+        case.rules.is_replay = true;
         warnings.extend(case.lacking(&recorded, style));
         Ok(Replay {
             case,
@@ -157,8 +155,11 @@ impl Case {
                 .args
                 .extend((BOOL.read)(text)?.then(|| Case::OMITTED_ARGUMENTS.to_owned())),
             "calms-down" => self.calms_down = (BOOL.read)(text)?,
-            "requires-replies" => self.rules.requires_replies = (BOOL.read)(text)?,
-            "requires-replication" => self.rules.requires_replication = (BOOL.read)(text)?,
+            // Before version 17, these two stood for `deny`.
+            "requires-replies" => self.add_denied((BOOL.read)(text)?.then_some(Name::Unanswered)),
+            "requires-replication" => {
+                self.add_denied((BOOL.read)(text)?.then_some(Name::NotReplicated));
+            }
             "targets-of" => self.targets_of = Some(text.to_owned()),
             "nodes" | "node-count" | "client-nodes" | "concurrency" | "time-limit" => {
                 return Err("the schedule has a key of its own for this; edit that key".to_owned());
@@ -229,8 +230,7 @@ impl Case {
         let further = possible.filter(|fault| !self.has_fault(fault.name()));
         self.nemesis = Some(self.faults().chain(further).cloned().collect());
         self.calms_down |= recorded.calms_down;
-        self.rules.requires_replies |= recorded.rules.requires_replies;
-        self.rules.requires_replication |= recorded.rules.requires_replication;
+        self.add_denied(recorded.deny.take().into_iter().flatten());
         self.targets_of = recorded.targets_of.take();
         self.schedule = Some(schedule);
         self.or(recorded).without_size()

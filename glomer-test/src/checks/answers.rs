@@ -18,6 +18,8 @@ pub struct Answers {
     pub results: u64,
     /// Whether a node performed an operation, or found no data for one.
     pub has_answer: bool,
+    /// Whether an operation timed out.
+    pub has_timeout: bool,
     /// The functions that succeeded at least once.
     pub succeeded: BTreeSet<String>,
     /// The functions that never succeeded.
@@ -31,6 +33,8 @@ pub struct Answers {
     pub fails_after_success: bool,
     /// Whether a fault affected a message, a disk or a process.
     pub has_faults: bool,
+    /// Whether the operations are those of a schedule.
+    pub is_replay: bool,
     /// What the probes say of the functions that never succeeded.
     pub probes: Probes,
     /// Whether the checker rejects the history only together with the probes.
@@ -87,7 +91,7 @@ struct Outcomes<'a> {
 
 impl Answers {
     /// Counts the operations of a run. `verdict` is that of the workload's checker.
-    pub(crate) fn new(run: &Run, plan: &Plan, verdict: &Verdict) -> Answers {
+    pub(crate) fn new(run: &Run, plan: &Plan, verdict: &Verdict, is_replay: bool) -> Answers {
         let succeeded_in_epilogue: BTreeSet<&str> = run
             .epilogue
             .history
@@ -96,6 +100,7 @@ impl Answers {
             .map(|op| &*op.f)
             .collect();
         let mut answers = Answers {
+            is_replay,
             lack: Lack::new(verdict),
             has_faults: !run.schedule.message_changes.is_empty()
                 || run.impact.faults.iter().any(|fault| fault.disturbs()),
@@ -137,6 +142,7 @@ impl Answers {
                 answer => answer,
             };
             self.has_answer |= answer.is_result();
+            self.has_timeout |= answer == Answer::Timeout;
             if let (Answer::Success, Some(completed)) = (answer, completed) {
                 outcomes.first_success = outcomes.first_success.min(completed.time);
             }
@@ -179,12 +185,6 @@ impl Answers {
     /// Returns whether nodes do not know a function.
     pub(crate) fn is_rejected(&self) -> bool {
         self.missing == Some(Missing::Rejected)
-    }
-
-    /// Returns whether Maelstrom's rule must stand in for probes: a function never succeeded, and neither a
-    /// fault nor missing data may be the cause.
-    pub(crate) fn is_unexplained(&self) -> bool {
-        self.probes == Probes::Absent && !self.has_faults && self.missing > Some(Missing::NoData)
     }
 }
 

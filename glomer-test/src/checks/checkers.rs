@@ -3,7 +3,7 @@
 use std::ops::RangeInclusive;
 
 use glomer_checkers_core::edn::Edn;
-use glomer_checkers_core::internal::{ReasonExt, VerdictExt, without_numbers};
+use glomer_checkers_core::internal::{Name, ReasonExt, VerdictExt, without_numbers};
 use glomer_checkers_core::verdict::{Reason, Validity, Verdict};
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
@@ -20,11 +20,16 @@ const FAILURE_FIGURES: [&str; 5] = [
     "stale-count",
 ];
 
-pub(super) fn findings(run: &Run, plan: &Plan, checked: &Verdicts) -> Vec<Finding> {
+pub(super) fn findings(
+    run: &Run,
+    plan: &Plan,
+    checked: &Verdicts,
+    denies_late: bool,
+) -> Vec<Finding> {
     if checked.validity() == Validity::True {
         return Vec::new();
     }
-    let repeated = after_repeated_reads(run, plan, &checked.workload);
+    let repeated = after_repeated_reads(run, plan, &checked.workload, denies_late);
     let workload = repeated.as_ref().unwrap_or(&checked.workload);
     let of_workload = kind_of_rejection(workload, &checked.stats);
     let nodes = &plan.setting.nodes;
@@ -41,9 +46,9 @@ pub(super) fn findings(run: &Run, plan: &Plan, checked: &Verdicts) -> Vec<Findin
             // Figures cite no operations, so the failure may have happened at any time.
             findings.push(Finding::Rejected {
                 kind,
-                name: name(checker, verdict, &failed_figures(verdict).join(", ")),
+                label: label(checker, verdict, &failed_figures(verdict).join(", ")),
                 place: None,
-                reason: Box::new(reason_of_figures(verdict)),
+                reason: Box::new(reason_of_figures(verdict, kind)),
                 all_dead: all_dead(run, nodes, i64::MIN..=i64::MAX),
             });
             continue;
@@ -60,7 +65,7 @@ pub(super) fn findings(run: &Run, plan: &Plan, checked: &Verdicts) -> Vec<Findin
             };
             findings.push(Finding::Rejected {
                 kind,
-                name: name(checker, verdict, &reason.kind()),
+                label: label(checker, verdict, &reason.kind()),
                 place,
                 reason: Box::new(reason.clone()),
                 all_dead: (has_faults && all_dead(run, nodes, span(run, plan, reason)))
@@ -84,8 +89,8 @@ fn kind_of_rejection(workload: &Verdict, stats: &Verdict) -> Kind {
     Kind::NothingChecked
 }
 
-/// Returns the name of a finding, such as `workload: lost` or `unknown: stats`.
-fn name(checker: &str, verdict: &Verdict, failure: &str) -> String {
+/// Returns the label of a finding, such as `workload: lost` or `unknown: stats`.
+fn label(checker: &str, verdict: &Verdict, failure: &str) -> String {
     let prefix = if verdict.validity() == Validity::Unknown {
         "unknown: "
     } else {
@@ -100,16 +105,22 @@ fn name(checker: &str, verdict: &Verdict, failure: &str) -> String {
 
 /// Returns the verdict that replaces the main phase's, if the checker accepts the retried final
 /// reads.
-fn after_repeated_reads(run: &Run, plan: &Plan, main_phase: &Verdict) -> Option<Verdict> {
+fn after_repeated_reads(
+    run: &Run,
+    plan: &Plan,
+    main_phase: &Verdict,
+    denies_late: bool,
+) -> Option<Verdict> {
     run.epilogue.accepted.as_ref()?;
-    if plan.given_recovery_time().is_none() {
-        return Some(Verdict::new(true));
-    }
-    // The retried reads do not show when the nodes agreed.
-    let Some(late) = &run.epilogue.late else {
-        return Some(Verdict::inconclusive(
-            "final reads failed at the end of the recovery time, and succeeded only later",
-        ));
+    let late = match &run.epilogue.late {
+        Some(late) if denies_late => late,
+        // The retried reads do not show whether the nodes agreed within the time that the user gave.
+        None if plan.given_recovery_time().is_some() => {
+            return Some(Verdict::inconclusive(
+                "final reads failed at the end of the recovery time, and succeeded only later",
+            ));
+        }
+        _ => return Some(Verdict::new(true)),
     };
     let node = &late.node;
     let time = late.time as f64 / 1e9;
@@ -119,8 +130,13 @@ fn after_repeated_reads(run: &Run, plan: &Plan, main_phase: &Verdict) -> Option<
 }
 
 /// Returns a reason for the verdict of a workload that has none.
-fn reason_of_figures(verdict: &Verdict) -> Reason {
-    Reason::new(match verdict.error() {
+fn reason_of_figures(verdict: &Verdict, kind: Kind) -> Reason {
+    let name = match kind {
+        Kind::Unreadable => Name::Unreadable,
+        Kind::NothingChecked => Name::Inconclusive,
+        _ => Name::CustomCheck,
+    };
+    name.reason(match verdict.error() {
         Some(error) => error.trim_end_matches('.').to_owned(),
         None => format!(
             "the checker of the workload finds the run {}; its figures are under :workload",

@@ -2,8 +2,7 @@
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::Op;
-use glomer_checkers_core::internal::ReasonExt;
-use glomer_checkers_core::internal::without_numbers;
+use glomer_checkers_core::internal::{Name, ReasonExt, without_numbers};
 use glomer_checkers_core::verdict::{Reason, Validity};
 use glomer_engine::internal::drivers::run::Unsettled;
 use glomer_engine::internal::engine::epilogue::{
@@ -16,8 +15,6 @@ use serde::{Deserialize, Serialize};
 
 use super::dirty_writes::FinalWrite;
 use super::{FailedCheck, Symptom};
-
-pub(crate) const NO_FAILOVER: &str = "the cluster cannot do without one node";
 
 /// Something that is wrong in a run, or that the run fails to show. [`reason`](Finding::reason) puts it into words.
 #[derive(Clone, Debug)]
@@ -38,8 +35,8 @@ pub enum Finding {
     /// A checker does not accept the history. Checkers are public, so they bring their own words.
     Rejected {
         kind: Kind,
-        /// The checker, and its name for this kind of reason.
-        name: String,
+        /// The checker, and its words for this kind of reason.
+        label: String,
         /// The source location at which a custom checker created the reason.
         place: Option<String>,
         reason: Box<Reason>,
@@ -58,10 +55,10 @@ pub enum Finding {
         failover: Failover,
         symptoms: Vec<Symptom>,
     },
-    /// A node never returned another node's write, which the workload allows.
-    NotReplicated(Stuck),
-    /// The same, where a challenge has replication as its target.
-    MissedReplication(Box<Symptom>),
+    /// A node never returned a probe's write through another node, which the workload allows.
+    NotReplicated(Stuck, Box<Symptom>),
+    /// A node missed a further probe, which the workload allows: of an old key, or of an edge case.
+    ProbeMiss(Stuck),
     /// Two transactions wrote both keys, and each had the last write of one.
     DirtyWrites(Box<[FinalWrite; 2]>),
     /// A check of `eventually` failed.
@@ -85,25 +82,24 @@ pub enum Finding {
     /// A value arrived only after the final reads.
     Late(Late),
     /// Requests timed out before any fault, and never got a reply.
-    Unanswered { count: usize, first: SentRequest },
-    /// The same at a node that had begun to serve, where no design needs that.
-    Dropped { count: usize, first: SentRequest },
-    /// Requests timed out before any fault. Their replies may only have been late.
-    TimedOut {
-        requests: Requests,
-        has_latency: bool,
-    },
-    /// Nodes that had begun to serve replied with errors before any fault.
-    Refused {
-        requests: Requests,
-        has_latency: bool,
+    Unanswered {
+        count: usize,
+        first: SentRequest,
+        /// Whether their nodes had begun to serve.
+        had_served: bool,
+        /// Whether a node may wait for others, as a new leader does.
+        is_excused: bool,
     },
     /// Nodes rejected a request type or gave malformed replies, and it never succeeded. Its operation did, without it.
     Unusable(FailedRequests),
     /// Clients still retried these operations when the run gave them up.
     Unfinished(Requests),
     /// The same on a healed network, in a run that requires progress.
-    Endless(Requests),
+    Endless {
+        requests: Requests,
+        /// Whether the cluster may have to stop.
+        is_excused: bool,
+    },
     /// Requests got error 13 (`crash`). This is a reply: a process that exits is an `EarlyEnd`.
     CrashReplies(Requests),
     /// Nodes refused requests as malformed or not supported, although others of their function succeeded.
@@ -115,10 +111,11 @@ pub enum Finding {
     /// The user set this option, and no node offered it.
     UnusedOption(String),
     /// A caveat that a node, a driver or an earlier version reported in its own words.
-    Reported {
-        what: String,
-        remedy: Option<String>,
-    },
+    Reported(String),
+    /// Messages of this type still caused each other when the run ended.
+    MessageLoop(String),
+    /// A node replied to this type of request only after Maelstrom would have stopped reading it.
+    DeferredReply(String),
     /// A stored verdict other than valid, which today's checks cannot replace.
     Stored(Validity),
 }
@@ -138,7 +135,7 @@ pub struct Requests {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Identity {
     pub(crate) kind: Kind,
-    /// The source location, or else the name.
+    /// The source location, or else the label.
     what: String,
 }
 
@@ -149,10 +146,6 @@ impl Identity {
             kind: Kind::NodeError,
             what: without_numbers(text),
         }
-    }
-
-    pub(crate) fn what(&self) -> &str {
-        &self.what
     }
 
     /// Adds the words with which a message begins, without its data. A program that checks states names no source
@@ -167,6 +160,15 @@ impl Identity {
         }
         self
     }
+}
+
+/// A finding without its data.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Charge {
+    pub(crate) name: Name,
+    pub(crate) kind: Kind,
+    /// Whether the finding is only a caveat, unless its name is denied.
+    pub(crate) is_excused: bool,
 }
 
 /// The kinds of findings, the highest rank first.
@@ -189,16 +191,15 @@ pub enum Kind {
     UnusableRequest,
     /// The workload's checker rejects the history.
     BrokenPromise,
-    /// The nodes did not make the progress that the user requires, or failed a check of `eventually`.
+    /// The nodes did not make progress, or failed a check of `eventually`. Earlier versions stored a second word.
+    #[serde(alias = "stuck")]
     NoProgress,
-    /// Nodes did what no correct one does, although the workload's checker accepts the history.
+    /// Something else is or looks wrong, although the workload's checker accepts the history.
     Misconduct,
     /// Fewer operations succeeded than the user demands.
     TooFewSucceeded,
     /// A check of a `Test` failed, or a challenge missed a target.
     FailedCheck,
-    /// A node failed its probes, and has an excuse.
-    Stuck,
     /// An invariant checked no state.
     IdleInvariant,
     /// The workload's checker cannot read the history, or a check cannot read a state.
@@ -215,12 +216,6 @@ pub enum Kind {
     OutsideData,
     /// A node began with data of another run or node, which may be the cause of a failure.
     InheritedData,
-    /// A request never got a reply, and no fault explains that.
-    Unanswered,
-    /// Requests timed out or were refused, and the latency may explain that.
-    SlowReplies,
-    /// Something looks wrong, but violates no guarantee. It becomes a caveat.
-    Doubt,
     /// The user set an option that no node offered.
     UnusedOption,
 }
@@ -237,87 +232,83 @@ impl Kind {
 }
 
 impl Finding {
-    /// Returns the kind, which has the rank.
-    pub fn kind(&self) -> Kind {
-        match self {
-            Finding::EarlyEnd { kind, .. } | Finding::Rejected { kind, .. } => *kind,
-            Finding::NodeErrors { .. } => Kind::NodeError,
-            Finding::Panicked(_) => Kind::Panic,
+    /// Returns all that the judge knows of the finding.
+    pub(crate) fn charge(&self) -> Charge {
+        use Kind::{FailedCheck, Misconduct, NoProgress, Unreadable};
+        let (name, kind, is_excused) = match self {
+            Finding::EarlyEnd { kind, .. } => match kind {
+                Kind::BrokenInvariant => (Name::Invariant, *kind, false),
+                Kind::BrokenProtocol => (Name::BrokenProtocol, *kind, false),
+                _ => (Name::CutShort, *kind, false),
+            },
+            Finding::Rejected { kind, reason, .. } => (reason.finding(), *kind, false),
+            Finding::NodeErrors { .. } => (Name::NodeError, Kind::NodeError, true),
+            Finding::Panicked(_) => (Name::LoggedPanic, Kind::Panic, true),
             Finding::Stuck {
-                is_excused: true, ..
-            } => Kind::Stuck,
-            Finding::Stuck { .. }
-            | Finding::NoFailover { .. }
-            | Finding::Unsettled(_)
-            | Finding::Endless(_) => Kind::NoProgress,
-            Finding::Unusable(_) => Kind::UnusableRequest,
-            Finding::DirtyWrites(_) | Finding::Dropped { .. } | Finding::Unsupported(_) => {
-                Kind::Misconduct
+                symptoms,
+                is_excused,
+            } => (Symptom::name_of_all(symptoms), NoProgress, *is_excused),
+            Finding::NoFailover { .. } => (Name::NoFailover, NoProgress, false),
+            Finding::Unsettled(_) => (Name::Eventually, NoProgress, false),
+            Finding::Endless { is_excused, .. } => {
+                (Name::EndlessOperation, NoProgress, *is_excused)
             }
-            Finding::Unanswered { .. } => Kind::Unanswered,
-            Finding::TimedOut {
-                has_latency: true, ..
-            }
-            | Finding::Refused {
-                has_latency: true, ..
-            } => Kind::SlowReplies,
-            Finding::FailedCheck(_)
-            | Finding::MissedTarget(_)
-            | Finding::MissedReplication(_)
-            | Finding::Stored(Validity::False) => Kind::FailedCheck,
-            Finding::Stored(_) | Finding::UnreadableState(_) => Kind::Unreadable,
-            Finding::IdleInvariant(_) => Kind::IdleInvariant,
-            Finding::NoOperation => Kind::NoOperation,
-            Finding::DelayedLoop(_) => Kind::DelayedLoop,
-            Finding::OutsideData(_) => Kind::OutsideData,
-            Finding::InheritedData(_) => Kind::InheritedData,
-            Finding::UnusedOption(_) => Kind::UnusedOption,
-            Finding::Late(_)
-            | Finding::NotReplicated(_)
-            | Finding::TimedOut { .. }
-            | Finding::Refused { .. }
-            | Finding::Unfinished(_)
-            | Finding::CrashReplies(_)
-            | Finding::RefusedMessage(_)
-            | Finding::Unasked(_)
-            | Finding::Reported { .. } => Kind::Doubt,
+            Finding::Unusable(_) => (Name::Unsupported, Kind::UnusableRequest, false),
+            Finding::Unsupported(_) => (Name::Unsupported, Misconduct, true),
+            Finding::DirtyWrites(_) => (Name::DirtyWrite, Misconduct, true),
+            Finding::Unanswered {
+                had_served: true,
+                is_excused,
+                ..
+            } => (Name::Unanswered, Misconduct, *is_excused),
+            Finding::Unanswered { .. } => (Name::UnansweredAtStart, Misconduct, true),
+            Finding::Late(_) => (Name::Late, Misconduct, true),
+            Finding::ProbeMiss(_) => (Name::ProbeMiss, Misconduct, true),
+            Finding::Unfinished(_) => (Name::Unfinished, Misconduct, true),
+            Finding::CrashReplies(_) => (Name::CrashReply, Misconduct, true),
+            Finding::RefusedMessage(_) => (Name::RefusedMessage, Misconduct, true),
+            Finding::Unasked(_) => (Name::UnaskedNode, Misconduct, true),
+            Finding::Reported(_) => (Name::Other, Misconduct, true),
+            Finding::MessageLoop(_) => (Name::MessageLoop, Misconduct, true),
+            Finding::DeferredReply(_) => (Name::DeferredReply, Misconduct, true),
+            Finding::NotReplicated(..) => (Name::NotReplicated, FailedCheck, true),
+            Finding::FailedCheck(_) => (Name::FailedCheck, FailedCheck, false),
+            Finding::MissedTarget(_) => (Name::MissedTarget, FailedCheck, false),
+            Finding::Stored(Validity::False) => (Name::StoredVerdict, FailedCheck, false),
+            Finding::Stored(_) => (Name::StoredVerdict, Unreadable, false),
+            Finding::UnreadableState(_) => (Name::Unreadable, Unreadable, false),
+            Finding::IdleInvariant(_) => (Name::IdleInvariant, Kind::IdleInvariant, false),
+            Finding::NoOperation => (Name::Inconclusive, Kind::NoOperation, false),
+            Finding::DelayedLoop(_) => (Name::DelayedLoop, Kind::DelayedLoop, false),
+            Finding::OutsideData(_) => (Name::OutsideData, Kind::OutsideData, false),
+            Finding::InheritedData(_) => (Name::InheritedData, Kind::InheritedData, true),
+            Finding::UnusedOption(_) => (Name::UnusedChoice, Kind::UnusedOption, false),
+        };
+        Charge {
+            name,
+            kind,
+            is_excused,
         }
     }
 
-    /// Returns a short name, which is the same for findings that differ only in their data.
-    pub(crate) fn name(&self) -> &str {
+    /// Returns the kind, which has the rank.
+    pub fn kind(&self) -> Kind {
+        self.charge().kind
+    }
+
+    /// Returns the stable name.
+    pub fn name(&self) -> Name {
+        self.charge().name
+    }
+
+    /// Returns what tells findings of one name apart, if they differ in more than their data.
+    pub(crate) fn label(&self) -> &str {
         match self {
             Finding::EarlyEnd { problem, .. } => problem.name(),
-            Finding::Rejected { name, .. } | Finding::UnusedOption(name) => name,
-            Finding::NodeErrors { .. } => "node-error",
-            Finding::Panicked(_) => "panic",
-            Finding::Stuck { symptoms, .. } => Symptom::name_of_all(symptoms),
-            Finding::Unsettled(_) => "eventually",
-            Finding::FailedCheck(_) => "a check of the test",
-            Finding::IdleInvariant(_) | Finding::UnreadableState(_) => {
-                "an invariant checked no state"
-            }
-            Finding::NoOperation => "no operation",
-            Finding::DelayedLoop(_) => "an endless message loop",
-            Finding::OutsideData(_) => "data outside of the disk folder",
-            Finding::InheritedData(_) => "data of another run or node",
-            Finding::Late(_) => "late",
-            Finding::DirtyWrites(_) => "dirty writes",
-            Finding::NoFailover { .. } => NO_FAILOVER,
-            Finding::NotReplicated(_) => "not replicated",
-            Finding::Unanswered { .. } | Finding::Dropped { .. } => "unanswered",
-            Finding::Unusable(_) => "a request type never worked",
-            Finding::TimedOut { .. } => "timed out",
-            Finding::Refused { .. } => "refused",
-            Finding::MissedTarget(_) | Finding::MissedReplication(_) => "a missed target",
-            Finding::Unfinished(_) => "unfinished",
-            Finding::Endless(_) => "an operation never finished",
-            Finding::CrashReplies(_) => "crashed",
-            Finding::Unsupported(_) => "unsupported",
-            Finding::RefusedMessage(_) => "refused message",
-            Finding::Unasked(_) => "unasked",
-            Finding::Reported { what, .. } => what,
-            Finding::Stored(_) => "the stored verdict",
+            Finding::Rejected { label, .. }
+            | Finding::UnusedOption(label)
+            | Finding::Reported(label) => label,
+            _ => self.name().as_str(),
         }
     }
 
@@ -364,7 +355,7 @@ impl Finding {
             Finding::Stuck { symptoms, .. } | Finding::NoFailover { symptoms, .. } => {
                 symptoms.iter().min_by_key(|symptom| symptom.start())
             }
-            Finding::MissedReplication(symptom) => Some(symptom),
+            Finding::NotReplicated(_, symptom) => Some(symptom),
             _ => None,
         }
     }
@@ -374,10 +365,10 @@ impl Finding {
         match self {
             Finding::Rejected { reason, .. } => reason.operations().to_vec(),
             Finding::DirtyWrites(writes) => writes.iter().map(|write| write.operation).collect(),
-            Finding::Dropped { first, .. } | Finding::Unusable(FailedRequests { first, .. }) => {
+            Finding::Unanswered { first, .. } | Finding::Unusable(FailedRequests { first, .. }) => {
                 vec![first.operation]
             }
-            Finding::Endless(requests) | Finding::Unsupported(requests) => {
+            Finding::Endless { requests, .. } | Finding::Unsupported(requests) => {
                 vec![requests.first.index]
             }
             _ => self.first_symptom().map_or(Vec::new(), Symptom::operations),
@@ -386,7 +377,7 @@ impl Finding {
 
     /// Returns the identity. If the finding has a source location, its wording is ignored.
     pub fn identity(&self) -> Identity {
-        let mut what = self.location().unwrap_or(self.name()).to_owned();
+        let mut what = self.location().unwrap_or(self.label()).to_owned();
         what.extend(self.exception().map(|class| format!(" {class}")));
         Identity {
             kind: self.kind(),
@@ -398,7 +389,7 @@ impl Finding {
     pub fn identity_anywhere(&self) -> Identity {
         Identity {
             kind: self.kind(),
-            what: self.name().to_owned(),
+            what: self.label().to_owned(),
         }
     }
 

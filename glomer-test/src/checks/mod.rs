@@ -11,6 +11,7 @@ mod symptom;
 pub mod unserved;
 pub mod verdicts;
 
+use glomer_checkers_core::internal::Name;
 use glomer_checkers_core::verdict::Validity;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
@@ -22,7 +23,7 @@ use self::finding::Finding;
 pub(crate) use self::symptom::Scope;
 pub use self::symptom::Symptom;
 use self::verdicts::Verdicts;
-use crate::case::rules::Rules;
+use crate::case::rules::Denied;
 
 /// A check of a `Test` or a target of a challenge that failed. Only these have its code, so a stored run keeps
 /// this result.
@@ -57,23 +58,23 @@ pub(super) fn findings(
     plan: &Plan,
     checked: &Verdicts,
     answers: &Answers,
-    rules: Rules,
+    denied: &Denied,
 ) -> Vec<Finding> {
+    // A late value that fails the run needs the checker's reason, which cites the final read.
+    let denies_late = denied.contains(&Name::Late);
     let mut findings = nodes::findings(run, plan);
-    findings.extend(checkers::findings(run, plan, checked));
+    findings.extend(checkers::findings(run, plan, checked, denies_late));
     // An early end leaves operations without a result, and skips the last checks.
     if run.problem.is_none() {
         findings.extend(progress::findings(run, plan));
+        if !denies_late {
+            findings.extend(run.epilogue.late.clone().map(Finding::Late));
+        }
         if checked.workload.validity() == Validity::True {
             findings.extend(dirty_writes::finding(run, plan));
         }
         if answers.results < answers.operations {
-            findings.extend(requests::findings(
-                run,
-                plan,
-                answers,
-                rules.requires_replies,
-            ));
+            findings.extend(requests::findings(run, plan, answers));
         }
     }
     if answers.operations == 0 {
@@ -82,11 +83,12 @@ pub(super) fn findings(
     if run.epilogue.shortcuts.delayed_idle_loops {
         findings.push(Finding::DelayedLoop(run.epilogue.unfinished_loop.clone()));
     }
-    if rules.requires_replication
-        && let Some(missed) = progress::missed_replication(run, plan)
-    {
-        findings.retain(|finding| !matches!(finding, Finding::NotReplicated(_)));
-        findings.push(missed);
-    }
+    findings.extend(
+        run.epilogue
+            .unfinished_loop
+            .clone()
+            .map(Finding::MessageLoop),
+    );
+    findings.extend(run.epilogue.late_reply.clone().map(Finding::DeferredReply));
     findings
 }

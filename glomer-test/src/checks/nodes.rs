@@ -50,12 +50,7 @@ pub(super) fn findings(run: &Run, plan: &Plan) -> Vec<Finding> {
             all.push(Finding::UnusedOption(name.clone()));
         }
     }
-    for caveat in &run.doubts {
-        all.push(Finding::Reported {
-            what: caveat.clone(),
-            remedy: None,
-        });
-    }
+    all.extend(run.doubts.iter().cloned().map(Finding::Reported));
     all.extend(run.impact.missed_file.clone().map(Finding::OutsideData));
     all.extend(
         run.impact

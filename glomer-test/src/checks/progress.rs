@@ -1,4 +1,4 @@
-//! Liveness checks: finds nodes that are late or stuck after the faults have ended.
+//! Liveness checks: finds nodes that are stuck after the faults have ended.
 
 use glomer_engine::faults::Effect;
 use glomer_engine::faults::plan::Plan;
@@ -9,28 +9,24 @@ use glomer_runtime::sim::Health;
 use super::finding::Finding;
 use super::symptom::Symptom;
 
-/// Returns the findings of late and stuck nodes, and of a check of the states that did not hold in the end.
+/// Returns the findings of stuck nodes, and of a check of the states that did not hold in the end.
 pub(super) fn findings(run: &Run, plan: &Plan) -> Vec<Finding> {
-    let epilogue = &run.epilogue;
     let mut findings = Vec::new();
     findings.extend(run.unsettled.clone().map(Finding::Unsettled));
     findings.extend(stuck_nodes(run, plan));
-    findings.extend(epilogue.first_isolated.clone().map(Finding::NotReplicated));
-    // If the user set a recovery time, a late value violates a guarantee, and the checker reports it.
-    if plan.given_recovery_time().is_none() {
-        findings.extend(epilogue.late.clone().map(Finding::Late));
-    }
+    findings.extend(allowed_miss(run, plan));
     findings
 }
 
-/// Returns the finding for a node that a probe's write never reached.
-pub(crate) fn missed_replication(run: &Run, plan: &Plan) -> Option<Finding> {
+/// Returns the finding for the first probe that a node missed although the workload allows that.
+fn allowed_miss(run: &Run, plan: &Plan) -> Option<Finding> {
     let epilogue = &run.epilogue;
-    if epilogue.isolated == 0 || !epilogue.stuck.is_empty() || run.problem.is_some() {
-        return None;
-    }
-    let symptom = Symptom::new(epilogue.first_isolated.as_ref()?, run, plan)?;
-    Some(Finding::MissedReplication(Box::new(symptom)))
+    let first = epilogue.first_isolated.as_ref()?;
+    let lacks_write = epilogue.isolated > 0 && epilogue.stuck.is_empty();
+    Some(match Symptom::new(first, run, plan) {
+        Some(symptom) if lacks_write => Finding::NotReplicated(first.clone(), Box::new(symptom)),
+        _ => Finding::ProbeMiss(first.clone()),
+    })
 }
 
 fn stuck_nodes(run: &Run, plan: &Plan) -> Option<Finding> {
@@ -43,7 +39,7 @@ fn stuck_nodes(run: &Run, plan: &Plan) -> Option<Finding> {
         None => Finding::Stuck {
             is_excused: !plan.setting.requires_progress
                 || may_be_followers(&symptoms, run, plan)
-                || may_stop(run, plan),
+                || may_stop(run),
             symptoms,
         },
     })
@@ -51,22 +47,21 @@ fn stuck_nodes(run: &Run, plan: &Plan) -> Option<Finding> {
 
 /// Returns whether the stuck nodes may be correct followers, which refuse requests while another node serves.
 fn may_be_followers(symptoms: &[Symptom], run: &Run, plan: &Plan) -> bool {
-    !plan.setting.requires_every_node
-        && !plan.workload.is_built_in(Echo::NAME)
+    !plan.workload.is_built_in(Echo::NAME)
         && run.epilogue.stuck.len() < plan.setting.client_nodes().len()
         && symptoms.iter().all(|symptom| symptom.is_refused)
 }
 
 /// Returns whether a correct cluster may have to stop, because it lost durable data. A panic that ended a node has a
 /// finding of its own.
-pub(super) fn may_stop(run: &Run, plan: &Plan) -> bool {
+pub(super) fn may_stop(run: &Run) -> bool {
     let may_lack_data = run.schedule.effects().any(|effect| {
         matches!(
             effect,
             Effect::Wipe(_) | Effect::DiskHealth(_, Health::Lying)
         )
     });
-    !plan.setting.requires_every_node && (may_lack_data || !run.node_errors.ended.is_empty())
+    may_lack_data || !run.node_errors.ended.is_empty()
 }
 
 /// Returns one symptom for each stuck node, in the order of the clients' nodes.

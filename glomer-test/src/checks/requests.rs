@@ -13,12 +13,7 @@ use super::finding::{Finding, Requests};
 use super::progress::may_stop;
 use super::unserved::unserved;
 
-pub(super) fn findings(
-    run: &Run,
-    plan: &Plan,
-    answers: &Answers,
-    requires_replies: bool,
-) -> Vec<Finding> {
+pub(super) fn findings(run: &Run, plan: &Plan, answers: &Answers) -> Vec<Finding> {
     let mut findings = Vec::new();
     for requests in &run.epilogue.unusable {
         // An operation that never succeeded has a finding of its own.
@@ -29,79 +24,45 @@ pub(super) fn findings(
     }
 
     let failures = Failures::new(run, plan, answers);
-    findings.extend(failures.endless.map(Finding::Endless));
+    // A client that retries never ends at a node that has rightly stopped.
+    findings.extend(failures.endless.map(|requests| Finding::Endless {
+        requests,
+        is_excused: may_stop(run),
+    }));
     findings.extend(failures.unfinished.map(Finding::Unfinished));
-    // A new leader may drop requests, but an echo needs no other node.
-    let is_echo = plan.workload.is_built_in(Echo::NAME);
-    let must_reply = plan.setting.requires_progress && (requires_replies || is_echo);
-    // A reply that never came says more than one that may only have been late.
-    if must_reply && let Some(dropped) = dropped(&failures.unanswered, run, plan) {
-        findings.push(dropped);
-    } else if let Some(&first) = failures.unanswered.first() {
-        findings.push(Finding::Unanswered {
-            count: failures.unanswered.len(),
-            first: first.clone(),
-        });
-    } else if let Some(requests) = failures.timeouts {
-        findings.push(Finding::TimedOut {
-            requests,
-            has_latency: !plan.latency.mean().is_zero(),
-        });
-    }
+    findings.extend(unanswered(&failures.unanswered, run, plan));
     findings.extend(failures.crashes.map(Finding::CrashReplies));
     findings.extend(failures.rejections.map(Finding::Unsupported));
-    findings.extend(refusals(run, plan).map(|requests| Finding::Refused {
-        requests,
-        has_latency: !plan.latency.mean().is_zero(),
-    }));
     findings
 }
 
-/// Returns those of the unanswered requests whose node had begun to serve.
-fn dropped(unanswered: &[&SentRequest], run: &Run, plan: &Plan) -> Option<Finding> {
-    let unserved: BTreeSet<usize> = unserved(run, plan)
-        .iter()
-        .map(|op| op.invoked.index)
-        .collect();
-    let mut dropped = unanswered
-        .iter()
-        .filter(|request| unserved.contains(&request.operation));
-    Some(Finding::Dropped {
-        first: SentRequest::clone(dropped.next()?),
-        count: 1 + dropped.count(),
-    })
-}
-
-/// Returns the requests that nodes refused before any fault. Conflicts and failed preconditions are no refusals.
-fn refusals(run: &Run, plan: &Plan) -> Option<Requests> {
-    // A custom workload may expect errors, and the reason of a stuck node says more.
-    if plan.workload.is_custom() || !run.epilogue.stuck.is_empty() {
-        return None;
+/// Returns a finding for the unanswered requests whose node had begun to serve, and one for the others.
+fn unanswered(requests: &[&SentRequest], run: &Run, plan: &Plan) -> Vec<Finding> {
+    if requests.is_empty() {
+        return Vec::new();
     }
-    let fault_free_until = first_fault(run);
-    let mut refused = unserved(run, plan);
-    refused.retain(|op| {
-        matches!(op.answer, Answer::Unavailable | Answer::Error)
-            && op.completed.time < fault_free_until
-    });
-
-    let first = refused.first()?;
-    let cast = plan.setting.cast();
-    Some(Requests {
-        count: refused.len(),
-        first: Box::new(first.invoked.clone()),
-        node: cast
-            .node_of(first.invoked, Some(first.completed))?
-            .to_owned(),
-        error: first.completed.error.clone(),
-    })
+    let unserved = unserved(run, plan);
+    let at_serving: BTreeSet<usize> = unserved.iter().map(|op| op.index).collect();
+    // A new leader may drop requests, but an echo needs no other node.
+    let is_excused = !plan.setting.requires_progress || !plan.workload.is_built_in(Echo::NAME);
+    let finding = |had_served: bool| {
+        let mut alike = requests
+            .iter()
+            .filter(|request| at_serving.contains(&request.operation) == had_served);
+        Some(Finding::Unanswered {
+            first: SentRequest::clone(alike.next()?),
+            count: 1 + alike.count(),
+            had_served,
+            is_excused,
+        })
+    };
+    [true, false].into_iter().filter_map(finding).collect()
 }
 
 /// The failed requests that neither a fault nor another finding explains, by the way in which they failed.
 #[derive(Default)]
 struct Failures<'a> {
     unanswered: Vec<&'a SentRequest>,
-    timeouts: Option<Requests>,
     endless: Option<Requests>,
     unfinished: Option<Requests>,
     crashes: Option<Requests>,
@@ -113,15 +74,11 @@ impl<'a> Failures<'a> {
         let epilogue = &run.epilogue;
         let cast = plan.setting.cast();
         let fault_free_until = first_fault(run);
-        // The reason of a stuck node, or of a run without any answer, says more.
-        let reports_timeouts = epilogue.stuck.is_empty() && answers.has_answer;
         // A panic has a finding of its own. A fault excuses no error 13, because many runs begin with a
         // fault.
         let reports_crashes = run.node_errors.total() == 0;
         // A custom workload may expect rejections, and an unusable request type has a finding of its own.
         let reports_rejections = !plan.workload.is_custom() && epilogue.unusable.is_empty();
-        // A client that retries never ends at a node that has rightly stopped.
-        let reports_endless = !may_stop(run, plan);
 
         let mut failures = Failures::default();
         for (invoked, completed) in run.history.pairs() {
@@ -141,10 +98,7 @@ impl<'a> Failures<'a> {
                 failures.unanswered.push(&epilogue.unanswered[index]);
             }
             let alike = match Answer::new(invoked, completed) {
-                Answer::Timeout if reports_timeouts && is_fault_free => &mut failures.timeouts,
-                Answer::Unfinished
-                    if reports_endless && epilogue.endless.contains(&invoked.index) =>
-                {
+                Answer::Unfinished if epilogue.endless.contains(&invoked.index) => {
                     &mut failures.endless
                 }
                 Answer::Unfinished => &mut failures.unfinished,

@@ -5,6 +5,7 @@
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{Op, Process};
+use glomer_checkers_core::internal::Name;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::epilogue::Stuck;
@@ -105,11 +106,11 @@ impl Symptom {
         })
     }
 
-    pub(crate) fn name_of_all(symptoms: &[Symptom]) -> &'static str {
+    pub(crate) fn name_of_all(symptoms: &[Symptom]) -> Name {
         if symptoms.iter().all(|symptom| symptom.scope == Scope::Write) {
-            "a node did not show a write"
+            Name::MissingWrite
         } else {
-            "a node made no progress"
+            Name::Stuck
         }
     }
 

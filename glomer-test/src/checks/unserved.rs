@@ -7,18 +7,9 @@ use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::{Answer, SettingExt};
 
-/// An operation without a result.
-#[derive(Clone, Copy, Debug)]
-pub struct Unserved<'a> {
-    /// Its invocation.
-    pub invoked: &'a Op,
-    pub(super) completed: &'a Op,
-    pub(super) answer: Answer,
-}
-
-/// Returns the operations of the main phase that got no result, although their node had acknowledged a write
+/// Returns the invocations of the main phase that got no result, although their node had acknowledged a write
 /// before they began. Until then, a node may wait for a first leader.
-pub fn unserved<'a>(run: &'a Run, plan: &Plan) -> Vec<Unserved<'a>> {
+pub fn unserved<'a>(run: &'a Run, plan: &Plan) -> Vec<&'a Op> {
     let workload = &plan.workload;
     let cast = plan.setting.cast();
     let mut entries = run.history.client_ops();
@@ -33,11 +24,7 @@ pub fn unserved<'a>(run: &'a Run, plan: &Plan) -> Vec<Unserved<'a>> {
         let answer = workload.answer(invoked, completed);
         let has_failed = !answer.is_result() && answer != Answer::NotAsked;
         match serving_since.get(node) {
-            Some(since) if has_failed && *since < invoked.time => unserved.push(Unserved {
-                invoked,
-                completed: end,
-                answer,
-            }),
+            Some(since) if has_failed && *since < invoked.time => unserved.push(invoked),
             None if answer == Answer::Success && (!has_writes || workload.is_write(invoked)) => {
                 serving_since.insert(node, end.time);
             }

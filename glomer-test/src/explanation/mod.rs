@@ -233,6 +233,7 @@ impl Explanation {
         let shown = self.reasons.iter().map(|reason| {
             let operations = reason.operations().iter().map(|index| Edn::from(*index));
             Edn::map([
+                ("name", reason.name().into()),
                 ("what", reason.headline().into()),
                 ("because", Edn::vector(reason.lines())),
                 ("operations", Edn::vector(operations)),
@@ -344,7 +345,7 @@ impl Finding {
         single(collect::findings::draft(self, &index, true))
     }
 
-    /// Returns the finding as a warning, in one line.
+    /// Returns the finding as a warning, in one line with its name.
     pub(crate) fn warning(&self, run: &Run, plan: &Plan) -> String {
         let reason = self.reason(run, plan);
         let mut warning = reason.headline().to_owned();
@@ -354,7 +355,7 @@ impl Finding {
             warning.extend(letters.next().map(|first| first.to_ascii_lowercase()));
             warning.extend(letters);
         }
-        warning
+        self.name().after(&warning)
     }
 }
 

@@ -12,24 +12,11 @@ pub(crate) fn warnings(trial: &Trial) -> Vec<String> {
     let Trial { run, plan, .. } = trial;
     let caveats = trial.at(&trial.judgement.caveats);
     let caveats = caveats.filter_map(|finding| match finding.kind() {
-        // The run has its own warnings for these.
-        Kind::NodeError | Kind::UnusedOption => None,
+        // The run has its own warnings for that.
+        Kind::NodeError => None,
         // Any other run has these among its reasons.
         Kind::Panic | Kind::InheritedData if trial.judgement.validity != Validity::True => None,
-        // The probes alone can expose a bug.
-        Kind::NoOperation if trial.judgement.validity == Validity::False => None,
-        Kind::Panic
-        | Kind::InheritedData
-        | Kind::Misconduct
-        | Kind::Stuck
-        | Kind::Unanswered
-        | Kind::SlowReplies
-        | Kind::Doubt
-        | Kind::NoOperation => Some(finding.warning(run, plan)),
-        _ => (trial.judgement.validity == Validity::True).then(|| {
-            let what = finding.reason(run, plan).headline().to_owned();
-            format!("{what}; in a replay, that can happen to correct nodes")
-        }),
+        _ => Some(finding.warning(run, plan)),
     });
     let ended = if trial.rules.errors == ErrorRule::Tolerate {
         run.node_errors.ended.as_slice()

@@ -22,6 +22,8 @@ pub mod repetition;
 pub mod sameness;
 pub mod shrink;
 
+use glomer_checkers_core::internal::Name;
+
 pub use self::lab::Lab;
 pub use self::limits::{Headway, Hosting};
 pub use self::lock::locked;
@@ -42,8 +44,8 @@ pub struct Inquiry {
     pub experiments: Experiments,
     /// The change to a message with which the run was valid.
     pub remedy: Option<SavingChange>,
-    /// The settings that the failure needs beyond those of Maelstrom's command, each in a few words.
-    pub needed_load: Vec<String>,
+    /// What the other runs of a challenge found, if this one stands for all of them.
+    pub further: Option<FurtherRuns>,
     /// For a smallest run, whether Maelstrom would accept the run that it was shrunk from.
     pub original_passes_maelstrom: bool,
     /// What the further runs changed, or why they could not take place.
@@ -54,6 +56,19 @@ pub struct Inquiry {
     is_too_slow: bool,
 }
 
+/// The caveats of all runs of a challenge.
+#[derive(Clone, Debug, Default)]
+pub struct FurtherRuns {
+    /// The caveat of the closing line.
+    pub caveat: Option<String>,
+    /// The names of all caveats.
+    pub names: Vec<Name>,
+    /// A warning for each run with a new caveat.
+    pub warnings: Vec<String>,
+    /// The commands with which these warnings end.
+    pub commands: Vec<String>,
+}
+
 impl Inquiry {
     /// Begins an inquiry, without any further run.
     pub fn new(trial: Trial) -> Inquiry {
@@ -62,7 +77,7 @@ impl Inquiry {
             trial,
             experiments: Experiments::default(),
             remedy: None,
-            needed_load: Vec::new(),
+            further: None,
             original_passes_maelstrom: false,
             warnings: Vec::new(),
             notes: Vec::new(),

@@ -1,38 +1,36 @@
 //! The judge: a pure function from the findings of a run to its verdict.
 //!
-//! The checks report what happened, and know no rules. The judge gives each finding a weight, from
-//! the finding's [`Kind`], the [`Answers`] that clients got, and the [`Rules`] of the run. The
-//! heaviest weight decides the verdict: valid, valid with a caveat, inconclusive, unknown or
-//! invalid. The order of [`Kind`] ranks the reasons, so a safety violation is reported before a
-//! liveness failure.
+//! The checks report what happened. The judge gives each finding a weight, from its [`Kind`], the [`Answers`] that
+//! clients got, and the set of [`Denied`] names. The heaviest weight decides the verdict: valid, valid with a caveat,
+//! inconclusive, unknown or invalid. The order of [`Kind`] ranks the reasons, so a safety violation is reported before
+//! a liveness failure.
 //!
 //! Several findings may have one cause. After an early end, those that may merely follow from it,
 //! such as missing replies, weigh nothing. A run in which too little succeeded is inconclusive and
 //! ends no search; [`Tally`] decides whether all runs together examined enough.
 //!
-//! Invariant: the verdict depends only on those three inputs, never on a finding's wording, and
-//! nothing changes it afterwards. `Test`, the commands and stored runs all call [`judge`], so for
-//! the same facts their verdicts differ only as their [`Rules`] do.
+//! Invariant: the verdict depends only on those three inputs, never on a finding's wording or on who asked for the
+//! run, and nothing changes it afterwards.
 
+mod coverage;
+mod demands;
 pub mod ending;
 pub mod recording;
+mod scheduled;
 mod search;
 mod slowness;
 mod trial;
 
+use glomer_checkers_core::internal::Name;
 use glomer_checkers_core::verdict::Validity;
 
 pub use self::ending::{Ending, FAILURE};
 pub use self::search::{Shortfall, Tally};
 pub use self::slowness::Diagnosis;
 pub use self::trial::Trial;
-use crate::case::rules::{ErrorRule, Role, Rules};
+use crate::case::rules::Denied;
 use crate::checks::answers::{Answers, Lack, Missing, Probes};
-use crate::checks::finding::Kind;
-
-/// Without probes, a replay of up to this many operations counts as a smallest run. A schedule that a person
-/// copied or wrote does not say that it is one.
-const SMALL: u64 = 50;
+use crate::checks::finding::{Charge, Kind};
 
 /// The verdict of a run. The numbers are indices of its findings.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -41,8 +39,6 @@ pub struct Judgement {
     pub validity: Validity,
     /// The verdict, or that the run was cut short.
     pub ending: Ending,
-    /// Whether the run fails its search: it is not valid, not inconclusive, and the user does not accept it.
-    pub has_failed: bool,
     /// The findings that explain the verdict, the highest rank first. Empty for a valid run.
     pub reasons: Vec<usize>,
     /// Those of the reasons that give the run its verdict.
@@ -92,9 +88,9 @@ struct Weighed {
     weight: Weight,
 }
 
-/// Decides the verdict of a run from the kinds of its findings.
-pub fn judge(findings: &[Kind], answers: &Answers, rules: Rules) -> Judgement {
-    let ranked = weigh_and_rank(findings, answers, rules);
+/// Decides the verdict of a run from its findings.
+pub(crate) fn judge(findings: &[Charge], answers: &Answers, denied: &Denied) -> Judgement {
+    let ranked = weigh_and_rank(findings, answers, denied);
     let worst = ranked
         .iter()
         .map(|finding| finding.weight)
@@ -105,7 +101,9 @@ pub fn judge(findings: &[Kind], answers: &Answers, rules: Rules) -> Judgement {
         Weight::Inconclusive | Weight::Unknown => Validity::Unknown,
         Weight::Invalid => Validity::False,
     };
-    let is_cut_short = findings.contains(&Kind::CutShort) || findings.contains(&Kind::RefusedStart);
+    let is_cut_short = findings
+        .iter()
+        .any(|finding| matches!(finding.kind, Kind::CutShort | Kind::RefusedStart));
     let ending = if is_cut_short {
         Ending::Broken
     } else {
@@ -115,7 +113,7 @@ pub fn judge(findings: &[Kind], answers: &Answers, rules: Rules) -> Judgement {
     let reasons = if validity == Validity::True {
         Vec::new()
     } else {
-        select_reasons(&ranked, answers, rules)
+        select_reasons(&ranked, answers, denied)
     };
     // An early end is the failure, even if a guarantee was violated before it.
     let early_ends = ranked.iter().filter(|finding| finding.kind.ends_the_run());
@@ -126,15 +124,12 @@ pub fn judge(findings: &[Kind], answers: &Answers, rules: Rules) -> Judgement {
         .iter()
         .filter(|finding| finding.weight == Weight::Caveat);
 
-    // A user who accepts unknown runs still wants each invariant to check something.
     let has_idle_invariant = reasons
         .iter()
         .any(|reason| reason.kind == Kind::IdleInvariant);
-    let is_tolerated = rules.tolerates_unknown && worst == Weight::Unknown && !has_idle_invariant;
     Judgement {
         validity,
         ending,
-        has_failed: worst > Weight::Inconclusive && !is_tolerated,
         reasons: indices(reasons.iter()),
         failures: indices(early_ends.chain(heaviest)),
         caveats: indices(caveats),
@@ -153,19 +148,18 @@ fn indices<'a>(findings: impl Iterator<Item = &'a Weighed>) -> Vec<usize> {
 }
 
 /// Returns the findings with their weights, the highest rank first. Findings of one kind keep their order.
-fn weigh_and_rank(findings: &[Kind], answers: &Answers, rules: Rules) -> Vec<Weighed> {
-    let ended_early = findings.iter().any(|kind| kind.ends_the_run());
-    let is_stuck = findings.contains(&Kind::Stuck);
+fn weigh_and_rank(findings: &[Charge], answers: &Answers, denied: &Denied) -> Vec<Weighed> {
+    let ended_early = findings.iter().any(|finding| finding.kind.ends_the_run());
     let mut ranked = Vec::new();
-    for (index, &kind) in findings.iter().enumerate() {
-        let weight = if ended_early && may_follow_from_early_end(kind, answers) {
+    for (index, &finding) in findings.iter().enumerate() {
+        let weight = if ended_early && may_follow_from_early_end(finding, answers) {
             Weight::Nothing
         } else {
-            weigh(kind, answers, rules, is_stuck)
+            weigh(finding, answers, denied)
         };
         ranked.push(Weighed {
             index,
-            kind,
+            kind: finding.kind,
             weight,
         });
     }
@@ -174,16 +168,16 @@ fn weigh_and_rank(findings: &[Kind], answers: &Answers, rules: Rules) -> Vec<Wei
 }
 
 /// Returns the findings that explain a verdict other than valid.
-fn select_reasons(ranked: &[Weighed], answers: &Answers, rules: Rules) -> Vec<Weighed> {
-    // The kinds that rank below `Stuck` say that the run examined too little, and not what a node did wrong.
+fn select_reasons(ranked: &[Weighed], answers: &Answers, denied: &Denied) -> Vec<Weighed> {
+    // The kinds that rank below `FailedCheck` say that the run examined too little, and not what a node did wrong.
     let exposes_bug = ranked
         .iter()
-        .any(|finding| finding.weight == Weight::Invalid && finding.kind <= Kind::Stuck);
+        .any(|finding| finding.weight == Weight::Invalid && finding.kind <= Kind::FailedCheck);
     let is_reason = |finding: &Weighed| match finding.kind {
         // These may have caused the failure, even if they are only caveats by themselves.
         Kind::NodeError | Kind::Panic | Kind::InheritedData => finding.weight > Weight::Nothing,
         // A run that exposes a bug is conclusive. Shrinking removes operations on purpose.
-        Kind::NeverSucceeded if exposes_bug && !is_hopeless(answers, rules) => false,
+        Kind::NeverSucceeded if exposes_bug && !is_hopeless(answers, denied) => false,
         Kind::NothingChecked | Kind::NoOperation | Kind::UnusedOption if exposes_bug => false,
         // Operations that failed cannot depend on each other.
         Kind::NothingChecked
@@ -197,112 +191,78 @@ fn select_reasons(ranked: &[Weighed], answers: &Answers, rules: Rules) -> Vec<We
 }
 
 /// Returns whether an early end of the run may be the only cause of a finding.
-fn may_follow_from_early_end(kind: Kind, answers: &Answers) -> bool {
-    match kind {
+fn may_follow_from_early_end(finding: Charge, answers: &Answers) -> bool {
+    match finding.kind {
         // A checker may reject a history only because nothing succeeded in it.
         Kind::BrokenPromise => answers.checked_no_success(),
-        Kind::FailedCheck | Kind::Doubt | Kind::InheritedData => false,
+        Kind::FailedCheck | Kind::Misconduct | Kind::InheritedData => false,
         // The kinds up to `RefusedStart` are the early ends themselves, and the errors of nodes.
-        _ => kind > Kind::RefusedStart,
+        kind => kind > Kind::RefusedStart,
     }
 }
 
-fn weigh(kind: Kind, answers: &Answers, rules: Rules, is_stuck: bool) -> Weight {
-    let is_alone = rules.role == Role::Alone;
-    let inconclusive = match rules.role {
-        Role::Replay if passes_as_replay(answers, rules, is_stuck) => {
-            if rests_on_probes(answers, rules) {
-                Weight::Nothing
-            } else {
-                Weight::Caveat
-            }
-        }
-        _ => Weight::Inconclusive,
+fn weigh(finding: Charge, answers: &Answers, denied: &Denied) -> Weight {
+    let Charge {
+        name,
+        kind,
+        is_excused,
+    } = finding;
+    // No design excuses a stuck node while some function works nowhere.
+    let lost_excuse = kind == Kind::NoProgress && is_hopeless(answers, denied);
+    if is_excused && !lost_excuse && !denied.contains(&name) {
+        return if name.is_warning() {
+            Weight::Nothing
+        } else {
+            Weight::Caveat
+        };
+    }
+
+    let too_little = if rests_on_probes(answers) {
+        Weight::Nothing
+    } else {
+        Weight::Inconclusive
     };
     match kind {
-        Kind::BrokenInvariant
-        | Kind::BrokenProtocol
-        | Kind::UnusableRequest
-        | Kind::NoProgress
-        | Kind::TooFewSucceeded
-        | Kind::FailedCheck => Weight::Invalid,
-        // Another run of the search may have states.
-        Kind::IdleInvariant if rules.role == Role::Search => Weight::Inconclusive,
+        // Checkers may reject a history only because nothing succeeded in it.
+        Kind::BrokenPromise if answers.checked_no_success() => too_little,
+        Kind::NeverSucceeded if is_hopeless(answers, denied) => Weight::Invalid,
+        Kind::NothingChecked if answers.is_rejected() => Weight::Unknown,
+        Kind::NeverSucceeded | Kind::NothingChecked | Kind::NoOperation => too_little,
+        // Another run may have states, or nodes may offer the option in it.
+        Kind::IdleInvariant | Kind::UnusedOption => Weight::Inconclusive,
         Kind::CutShort
         | Kind::RefusedStart
-        | Kind::IdleInvariant
         | Kind::Unreadable
         | Kind::DelayedLoop
         | Kind::OutsideData => Weight::Unknown,
-        Kind::NodeError => match rules.errors {
-            ErrorRule::Fail => Weight::Invalid,
-            ErrorRule::Warn => Weight::Caveat,
-            ErrorRule::Tolerate => Weight::Nothing,
-        },
-        Kind::Panic | Kind::InheritedData => Weight::Caveat,
-        Kind::Misconduct | Kind::UnusedOption if rules.is_lenient => Weight::Caveat,
-        Kind::Misconduct => Weight::Invalid,
-        // Nodes may ask for the option in another run of the search.
-        Kind::UnusedOption if rules.role == Role::Search => Weight::Inconclusive,
-        Kind::UnusedOption => Weight::Unknown,
-        // Checkers may reject a history only because nothing succeeded in it.
-        Kind::BrokenPromise if !is_alone && answers.checked_no_success() => inconclusive,
-        Kind::BrokenPromise => Weight::Invalid,
-        Kind::Stuck if answers.probes == Probes::Failed && !rules.tolerates_unknown => {
-            Weight::Invalid
-        }
-        Kind::NeverSucceeded
-            if is_hopeless(answers, rules) || (is_alone && answers.is_unexplained()) =>
-        {
-            Weight::Invalid
-        }
-        Kind::NothingChecked
-            if answers.is_rejected() || (is_alone && answers.failed.is_empty()) =>
-        {
-            Weight::Unknown
-        }
-        Kind::NoOperation if is_alone => Weight::Caveat,
-        Kind::NeverSucceeded | Kind::NothingChecked | Kind::NoOperation => inconclusive,
-        // A replay cannot tell whether a seed chose its latency.
-        Kind::SlowReplies if rules.drew_latency || rules.role == Role::Replay => Weight::Nothing,
-        Kind::Stuck | Kind::Unanswered | Kind::SlowReplies | Kind::Doubt => Weight::Caveat,
+        Kind::BrokenInvariant
+        | Kind::BrokenProtocol
+        | Kind::NodeError
+        | Kind::Panic
+        | Kind::UnusableRequest
+        | Kind::BrokenPromise
+        | Kind::NoProgress
+        | Kind::Misconduct
+        | Kind::TooFewSucceeded
+        | Kind::FailedCheck
+        | Kind::InheritedData => Weight::Invalid,
     }
 }
 
 /// Returns whether a function that never succeeded would not succeed in a longer run either.
-fn is_hopeless(answers: &Answers, rules: Rules) -> bool {
-    answers.is_rejected() || (answers.probes == Probes::Failed && !rules.tolerates_unknown)
+fn is_hopeless(answers: &Answers, denied: &Denied) -> bool {
+    answers.is_rejected()
+        || answers.probes == Probes::Failed && denied.contains(&Name::NeverSucceeded)
 }
 
-/// Returns whether an otherwise inconclusive replay passes, as a smallest run must once its failure
-/// is gone.
-fn passes_as_replay(answers: &Answers, rules: Rules, is_stuck: bool) -> bool {
-    // Without a result of the final phase, the checker cannot see whether the failure is gone.
-    if answers.lacks_final {
-        return false;
-    }
-    let is_small = rules.is_shrunk || answers.operations <= SMALL;
-    match answers.probes {
-        Probes::Passed => is_small || why_inconclusive(answers) != Inconclusive::Undecided,
-        Probes::Absent => is_small && !is_mute(answers, is_stuck),
-        Probes::Failed => false,
-    }
-}
-
-/// Returns whether a replay passes without a caveat, because its probes have examined the nodes. A smallest run may
-/// have no other operations. In a regression test, the faults often make correct nodes refuse the few that it has.
-fn rests_on_probes(answers: &Answers, rules: Rules) -> bool {
-    let lacks_only_operations = rules.is_shrunk && answers.missing.is_none();
-    answers.probes == Probes::Passed && (lacks_only_operations || rules.tries_neighbours)
-}
-
-/// Returns whether the nodes answered nothing, and have no excuse. Nodes that do nothing must not pass a replay.
-fn is_mute(answers: &Answers, is_stuck: bool) -> bool {
-    if answers.has_answer {
-        return false;
-    }
-    let fails_without_faults = !answers.has_faults && answers.missing > Some(Missing::Refused);
-    is_stuck || fails_without_faults
+/// Returns whether the run is a replay whose probes have examined the nodes. Once its bug is fixed, the few operations
+/// of a smallest run show little, and its faults often make correct nodes refuse them.
+fn rests_on_probes(answers: &Answers) -> bool {
+    // Without a result of the final phase or of the checker, nobody can see whether the failure is gone.
+    answers.is_replay
+        && answers.probes == Probes::Passed
+        && !answers.lacks_final
+        && why_inconclusive(answers) != Inconclusive::Undecided
 }
 
 fn why_inconclusive(answers: &Answers) -> Inconclusive {

@@ -1,49 +1,44 @@
 //! The verdict on all runs of a search.
 
-use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use glomer_checkers_core::internal::Name;
+
+use super::demands::{Demands, SearchCaveat};
 use super::ending::Ending;
-use super::{Inconclusive, Judgement};
-use crate::case::rules::{Role, Rules};
-use crate::checks::answers::Answers;
+use super::{Inconclusive, Trial};
+use crate::case::rules::Denied;
 
-/// A function without probes that fails without a fault in this many runs, and never succeeds, makes a search invalid.
-/// After fewer runs, the search is unknown.
-const RUNS_TO_BLAME: u64 = 3;
+/// A search has a caveat if at least one in this many runs was inconclusive.
+const MANY_INCONCLUSIVE: u64 = 5;
 
-/// What the judge needs to know of a search.
+/// What the judge needs to know of any number of runs, including one.
 #[derive(Clone, Debug, Default)]
 pub struct Tally {
     /// Whether the user ended the search before its last run.
     pub is_interrupted: bool,
-    /// Whether the search passes if its transactions succeed and never depend on each other, as a `Test` does.
-    pub(crate) accepts_independence: bool,
-    /// The seed of an exhaustive search whose run without deviations is inconclusive.
-    pub(crate) empty_baseline: Option<u64>,
     /// Number of runs with each ending.
     pub(crate) endings: [u64; 4],
-    rules: Rules,
+    pub(crate) inconclusive_runs: u64,
+    pub(crate) demands: Demands,
+    /// The smallest seed that may not reproduce its run.
+    pub(crate) unrepeatable: Option<u64>,
+    /// The seed of an exhaustive search whose run without deviations examined too little.
+    empty_baseline: Option<u64>,
+    denied: Denied,
+    tolerates_unknown: bool,
     has_failure: bool,
+    has_valid_run: bool,
     /// The worst ending of the runs that are not inconclusive.
     worst: Option<Ending>,
     /// The smallest seed of an inconclusive run.
     inconclusive: Option<u64>,
-    lacked_dependencies: bool,
     /// Whether each invariant checked a state in some run.
     has_states: bool,
     succeeded: BTreeSet<String>,
-    /// The functions that never succeeded in some inconclusive run.
-    failed: BTreeMap<String, FailedFunction>,
-}
-
-/// The inconclusive runs in which a function never succeeded.
-#[derive(Clone, Copy, Debug)]
-struct FailedFunction {
-    smallest_seed: u64,
-    /// Number of runs in which neither a fault nor missing data explains the failures.
-    unexplained_runs: u64,
+    /// The functions that never succeeded in some inconclusive run, each with the smallest such seed.
+    failed: BTreeMap<String, u64>,
 }
 
 /// The reason why a search fails although none of its runs did.
@@ -58,7 +53,6 @@ pub enum Shortfall {
         function: String,
         seed: u64,
         runs: u64,
-        is_blamed: bool,
     },
     /// In each run, an invariant checked no state.
     NoState { seed: u64, runs: u64 },
@@ -72,45 +66,59 @@ pub enum Shortfall {
     Unreached(Vec<String>),
     /// A fault that the user named took effect in no run. The text says which one, and the way out.
     IdleFault(String),
+    /// The user has denied this caveat about all runs together.
+    Denied(Name, String),
 }
 
 impl Tally {
-    pub(crate) fn add(
-        &mut self,
-        seed: u64,
-        judgement: &Judgement,
-        answers: &Answers,
-        rules: Rules,
-    ) {
+    pub(crate) fn add(&mut self, trial: &Trial) {
+        let Trial {
+            seed,
+            judgement,
+            answers,
+            ..
+        } = trial;
         self.endings[judgement.ending as usize] += 1;
-        self.rules = rules;
-        self.has_failure |= judgement.has_failed;
+        self.demands.add(trial);
+        self.denied.clone_from(&trial.denied);
+        self.tolerates_unknown = trial.rules.tolerates_unknown;
+        self.has_failure |= trial.has_failed();
+        self.has_valid_run |= judgement.ending == Ending::Valid;
         self.has_states |= judgement.inconclusive != Some(Inconclusive::NoState);
         self.succeeded.extend(answers.succeeded.iter().cloned());
-        let Some(why) = judgement.inconclusive else {
+        if judgement.inconclusive.is_none() {
             self.worst = self.worst.max(Some(judgement.ending));
             return;
-        };
-        self.inconclusive = Some(self.inconclusive.unwrap_or(seed).min(seed));
-        self.lacked_dependencies |= why == Inconclusive::NoDependencies;
+        }
+
+        self.inconclusive_runs += 1;
+        self.inconclusive = Some(self.inconclusive.unwrap_or(*seed).min(*seed));
         for function in &answers.failed {
-            let failed = self
-                .failed
-                .entry(function.clone())
-                .or_insert(FailedFunction {
-                    smallest_seed: seed,
-                    unexplained_runs: 0,
-                });
-            failed.smallest_seed = failed.smallest_seed.min(seed);
-            failed.unexplained_runs += u64::from(answers.is_unexplained());
+            let smallest = self.failed.entry(function.clone()).or_insert(*seed);
+            *smallest = *seed.min(smallest);
         }
     }
 
-    /// Decides the verdict of the search. `untested` is something that the user asked for, and no run had.
-    pub(crate) fn judge(&self, untested: Option<Shortfall>) -> (Ending, Option<Shortfall>) {
+    /// Lets the run without deviations decide whether an exhaustive search has examined enough. All its runs have the
+    /// same few operations.
+    pub(crate) fn add_baseline(&mut self, baseline: &Trial) {
+        if baseline.examined_something() {
+            self.has_valid_run = true;
+        } else {
+            self.empty_baseline = Some(baseline.seed);
+        }
+    }
+
+    /// Returns the number of runs.
+    pub(crate) fn total(&self) -> u64 {
+        self.endings.iter().sum()
+    }
+
+    /// Decides the verdict on all runs, and why they fail together if none of them did.
+    pub(crate) fn judge(&self) -> (Ending, Option<Shortfall>) {
         if self.is_interrupted {
             // Further runs could not have undone a violated guarantee.
-            if self.has_run(Ending::Invalid) {
+            if self.endings[Ending::Invalid as usize] > 0 {
                 return (Ending::Invalid, None);
             }
             return (Ending::Broken, None);
@@ -125,17 +133,53 @@ impl Tally {
         if let Some(shortfall) = self.shortfall()
             && !self.tolerates_shortfall()
         {
-            return (shortfall.ending().max(worst), Some(shortfall));
+            return (Ending::Unknown.max(worst), Some(shortfall));
         }
         // A user who accepts unknown runs still needs one run that passed.
-        if !self.has_run(Ending::Valid) && !self.is_independent() {
+        if !self.has_valid_run {
             return (Ending::Unknown.max(worst), Some(Shortfall::NoValidRun));
         }
-        // That matters only to a search that would otherwise be valid.
-        if worst == Ending::Valid && untested.is_some() {
-            return (Ending::Unknown, untested);
+        // The rest matters only to a search that would otherwise be valid.
+        if worst == Ending::Valid
+            && let Some(untested) = self.demands.untested().or_else(|| self.denied_caveat())
+        {
+            return (Ending::Unknown, Some(untested));
         }
         (worst, None)
+    }
+
+    /// Returns the caveats about all runs together. Each run has its own, too.
+    pub(crate) fn caveats(&self) -> impl Iterator<Item = SearchCaveat> {
+        let (runs, total) = (self.inconclusive_runs, self.total());
+        let caveat = |name: Name, text: String| SearchCaveat {
+            name,
+            text,
+            advice: String::new(),
+        };
+        let inconclusive = (runs > 0 && runs * MANY_INCONCLUSIVE >= total).then(|| {
+            caveat(
+                Name::ManyInconclusive,
+                format!("{runs} of {total} runs were inconclusive"),
+            )
+        });
+        // Only the seeds of a search stand for their runs.
+        let unrepeatable = self.unrepeatable.filter(|_| total > 1).map(|seed| {
+            caveat(
+                Name::Unrepeatable,
+                format!("seed {seed} may not reproduce its run"),
+            )
+        });
+        inconclusive
+            .into_iter()
+            .chain(self.demands.caveats())
+            .chain(unrepeatable)
+    }
+
+    fn denied_caveat(&self) -> Option<Shortfall> {
+        let caveat = self
+            .caveats()
+            .find(|caveat| self.denied.contains(&caveat.name))?;
+        Some(Shortfall::Denied(caveat.name, caveat.with_advice()))
     }
 
     /// Returns why the runs so far are inconclusive, although none of them failed.
@@ -150,39 +194,33 @@ impl Tally {
             return None;
         }
 
-        let has_conclusive_run = self.worst.is_some();
         // The few operations of a schedule need not let each function succeed.
-        if has_conclusive_run && self.rules.role_of_search() == Role::Replay {
+        if self.has_valid_run && self.demands.is_of_schedule {
             return None;
         }
 
-        let runs = self.endings.iter().sum();
+        let runs = self.total();
         if let Some(seed) = self.inconclusive
             && !self.has_states
         {
             return Some(Shortfall::NoState { seed, runs });
         }
-        if let Some((function, failed)) = self.most_suspect_function() {
+        let mut failed = self.failed.iter();
+        if let Some((function, &seed)) =
+            failed.find(|(function, _)| !self.succeeded.contains(*function))
+        {
+            let function = function.clone();
             return Some(Shortfall::NeverSucceeded {
-                function: function.clone(),
-                seed: failed.smallest_seed,
+                function,
+                seed,
                 runs,
-                is_blamed: failed.unexplained_runs >= RUNS_TO_BLAME,
             });
         }
-        if has_conclusive_run {
+        if self.has_valid_run {
             return None;
         }
         let seed = self.inconclusive?;
         Some(Shortfall::NothingJudged { seed, runs })
-    }
-
-    /// Of the functions that succeeded in no run, returns the first with the most unexplained failures.
-    fn most_suspect_function(&self) -> Option<(&String, &FailedFunction)> {
-        self.failed
-            .iter()
-            .filter(|(function, _)| !self.succeeded.contains(*function))
-            .min_by_key(|(_, failed)| Reverse(failed.unexplained_runs))
     }
 
     /// Returns a shortfall that the rules accept, so that it only gets a warning.
@@ -195,18 +233,7 @@ impl Tally {
     }
 
     fn tolerates_shortfall(&self) -> bool {
-        self.has_states
-            && (self.rules.tolerates_unknown
-                || self.is_independent() && self.empty_baseline.is_none())
-    }
-
-    fn has_run(&self, ending: Ending) -> bool {
-        self.endings[ending as usize] > 0
-    }
-
-    /// Returns whether transactions lacked dependencies, and the search accepts that.
-    fn is_independent(&self) -> bool {
-        self.accepts_independence && self.lacked_dependencies
+        self.has_states && self.tolerates_unknown
     }
 }
 
@@ -218,16 +245,19 @@ impl Shortfall {
             | Shortfall::NoState { seed, .. }
             | Shortfall::NothingJudged { seed, .. }
             | Shortfall::EmptyBaseline { seed } => Some(*seed),
-            Shortfall::NoValidRun | Shortfall::Unreached(_) | Shortfall::IdleFault(_) => None,
+            _ => None,
         }
     }
 
-    fn ending(&self) -> Ending {
+    /// Returns the stable name.
+    pub(crate) fn name(&self) -> Name {
         match self {
-            Shortfall::NeverSucceeded {
-                is_blamed: true, ..
-            } => Ending::Invalid,
-            _ => Ending::Unknown,
+            Shortfall::NeverSucceeded { .. } => Name::NeverSucceeded,
+            Shortfall::NoState { .. } => Name::IdleInvariant,
+            Shortfall::Unreached(_) => Name::UnreachedCase,
+            Shortfall::IdleFault(_) => Name::IdleFault,
+            Shortfall::Denied(name, _) => *name,
+            _ => Name::Inconclusive,
         }
     }
 }
@@ -249,6 +279,7 @@ impl fmt::Display for Shortfall {
             ),
             Shortfall::NoValidRun => f.write_str("no run was valid, so the test is inconclusive"),
             Shortfall::IdleFault(text) => f.write_str(text),
+            Shortfall::Denied(name, text) => write!(f, "the caveat `{name}` is denied: {text}"),
             Shortfall::Unreached(cases) => write!(
                 f,
                 "no run reached {}, which `sometimes` demands; add seeds, time or faults, or name the case in \

@@ -2,13 +2,12 @@
 
 use std::time::Duration;
 
-use glomer_checkers_core::internal::ReasonExt;
+use glomer_checkers_core::internal::{Name, ReasonExt};
 use glomer_checkers_core::verdict::Validity;
 use glomer_engine::internal::engine::problem::{Limit, ProblemKind};
 use glomer_engine::internal::engine::shortcuts::Shortcuts;
 
 use super::Trial;
-use crate::case::rules::Role;
 use crate::checks::answers::{Missing, Probes};
 use crate::checks::finding::{Finding, Kind};
 
@@ -40,15 +39,12 @@ impl Trial {
         let judgement = &self.judgement;
         let is_slow =
             |finding| !matches!(self.diagnose(finding), Diagnosis::Unsafe | Diagnosis::Error);
-        // A search does not hold it against the nodes that faults or a lack of data left little to check.
+        // It is not held against the nodes that faults or a lack of data left little to check.
         let is_excused = judgement.inconclusive.is_some()
-            && self.rules.role == Role::Search
             && (self.answers.has_faults || self.answers.missing <= Some(Missing::NoData))
             && self.answers.probes == Probes::Passed;
         let is_suspected = if judgement.validity == Validity::True || is_excused {
-            // As a caveat, a checker's finding only says that a replay was small.
-            self.at(&judgement.caveats)
-                .any(|caveat| !matches!(caveat, Finding::Rejected { .. }) && is_slow(caveat))
+            self.at(&judgement.caveats).any(is_slow)
         } else {
             self.at(&judgement.failures).all(is_slow)
         };
@@ -65,10 +61,9 @@ impl Trial {
             .at(&self.judgement.failures)
             .chain(self.at(&self.judgement.caveats));
         let times = findings.filter_map(|finding| match finding {
-            Finding::Stuck { .. } | Finding::NoFailover { .. } | Finding::MissedReplication(_) => {
-                probes
-            }
-            Finding::Unsettled(_) | Finding::Endless(_) => recovery,
+            Finding::Stuck { .. } | Finding::NoFailover { .. } => probes,
+            Finding::NotReplicated(..) if self.denied.contains(&Name::NotReplicated) => probes,
+            Finding::Unsettled(_) | Finding::Endless { .. } => recovery,
             _ if finding.kind() != Kind::BrokenPromise => None,
             _ if matches!(
                 self.diagnose(finding),
@@ -88,8 +83,8 @@ impl Trial {
     pub fn beyond_slowness(&self) -> impl Iterator<Item = &Finding> {
         let all = self.failures().chain(self.at(&self.judgement.caveats));
         all.filter(|finding| match finding {
-            Finding::Dropped { .. } | Finding::Unanswered { .. } => true,
-            Finding::Late(_) | Finding::Refused { .. } | Finding::NoOperation => false,
+            Finding::Unanswered { .. } => true,
+            Finding::Late(_) | Finding::NoOperation => false,
             Finding::EarlyEnd { problem, .. } => !matches!(
                 problem.kind,
                 ProblemKind::Limit {
@@ -103,8 +98,7 @@ impl Trial {
 
     /// Returns whether requests timed out without a fault.
     pub fn has_timeouts(&self) -> bool {
-        let mut findings = self.findings.iter();
-        findings.any(|finding| matches!(finding, Finding::TimedOut { .. }))
+        self.answers.has_timeout && !self.answers.has_faults
     }
 
     /// Returns whether the [failure](Trial::failure) is unsafe, or may be only slow.
@@ -149,13 +143,13 @@ impl Trial {
             Finding::Stuck { .. }
             | Finding::NoFailover { .. }
             | Finding::Unsettled(_)
-            | Finding::MissedReplication(_)
-            | Finding::Endless(_) => Diagnosis::Stuck,
-            Finding::IdleInvariant(_)
-            | Finding::Unanswered { .. }
-            | Finding::Dropped { .. }
-            | Finding::TimedOut { .. }
-            | Finding::Unfinished(_) => Diagnosis::Unserved,
+            | Finding::Endless { .. } => Diagnosis::Stuck,
+            Finding::NotReplicated(..) if self.denied.contains(&Name::NotReplicated) => {
+                Diagnosis::Stuck
+            }
+            Finding::IdleInvariant(_) | Finding::Unanswered { .. } | Finding::Unfinished(_) => {
+                Diagnosis::Unserved
+            }
             Finding::DirtyWrites(_) => Diagnosis::Unsafe,
             Finding::Late(_) | Finding::MissedTarget(_) => Diagnosis::Late,
             _ => Diagnosis::Error,

@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, OnceLock};
 
-use glomer_checkers_core::internal::{ReasonExt, Topic};
+use glomer_checkers_core::internal::{Name, ReasonExt, Topic};
 use glomer_checkers_core::verdict::Validity;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::faults::schedule::Schedule;
@@ -13,9 +13,9 @@ use super::ending::Ending;
 use super::recording::{Logs, Recording};
 use super::{Judgement, judge};
 use crate::case::Case;
-use crate::case::rules::Rules;
+use crate::case::rules::{Denied, ErrorRule, Rules};
 use crate::checks::answers::{Answers, Lack, Missing};
-use crate::checks::finding::{Finding, Identity, Kind};
+use crate::checks::finding::{Charge, Finding, Identity, Kind};
 use crate::checks::verdicts::{Verdicts, check_run};
 use crate::checks::{self, FailedCheck};
 use crate::trace::Trace;
@@ -40,6 +40,7 @@ pub struct Trial {
     pub(crate) findings: Vec<Finding>,
     pub(crate) answers: Answers,
     pub(crate) rules: Rules,
+    pub(crate) denied: Denied,
     pub(crate) judgement: Judgement,
     /// Who changes the journal or the findings must empty this.
     pub(crate) trace: OnceLock<Arc<Trace>>,
@@ -49,12 +50,16 @@ impl Trial {
     /// Checks and judges the run of a case.
     pub fn new(case: Case, plan: Plan, run: Run) -> Trial {
         let checked = check_run(&run, &plan, case.availability);
-        let answers = Answers::new(&run, &plan, &checked.workload);
         let rules = case.whole_rules();
-        let findings = checks::findings(&run, &plan, &checked, &answers, rules);
+        let answers = Answers::new(&run, &plan, &checked.workload, rules.is_replay);
+        let denied = case.denied(&plan);
+        let mut findings = checks::findings(&run, &plan, &checked, &answers, &denied);
+        if rules.errors == ErrorRule::Tolerate {
+            findings.retain(|finding| finding.name() != Name::NodeError);
+        }
         Trial {
             seed: plan.seed,
-            judgement: judge(&kinds(&findings), &answers, rules),
+            judgement: judge(&charges(&findings), &answers, &denied),
             run,
             plan,
             case,
@@ -64,6 +69,7 @@ impl Trial {
             findings,
             answers,
             rules,
+            denied,
             trace: OnceLock::new(),
         }
     }
@@ -90,18 +96,17 @@ impl Trial {
     pub fn with_findings(mut self, last: impl IntoIterator<Item = Finding>) -> Trial {
         self.findings.extend(last);
         self.trace.take();
-        self.judgement = judge(&kinds(&self.findings), &self.answers, self.rules);
+        self.judgement = judge(&charges(&self.findings), &self.answers, &self.denied);
         self
     }
 
     /// Returns the trial of a stored run that today's checks cannot judge. Of their findings, only an early end counts.
     #[must_use]
-    pub fn with_stored_verdict(mut self, validity: Validity, caveat: Option<String>) -> Trial {
+    pub fn with_stored_verdict(mut self, validity: Validity) -> Trial {
         self.findings
             .retain(|finding| finding.kind().ends_the_run());
         let verdict = (validity != Validity::True).then_some(Finding::Stored(validity));
-        let caveat = caveat.map(|what| Finding::Reported { what, remedy: None });
-        self.with_findings(verdict.into_iter().chain(caveat))
+        self.with_findings(verdict)
     }
 
     /// Returns the verdict.
@@ -252,7 +257,7 @@ impl Trial {
         let is_decided = self.checked.workload.validity() == Validity::True
             || answers.lack == Some(Lack::Dependencies);
         match answers.operations {
-            _ if self.judgement.inconclusive.is_some() => false,
+            _ if answers.lacks_final || self.has_reason(Kind::IdleInvariant) => false,
             0 => self.checked_states() > 0,
             _ => {
                 !answers.succeeded.is_empty()
@@ -262,9 +267,30 @@ impl Trial {
         }
     }
 
-    /// Returns whether the run is neither valid nor excused.
+    /// Returns whether the run fails its search: it is not valid, not inconclusive, and the user does not accept it.
     pub fn has_failed(&self) -> bool {
-        self.judgement.has_failed
+        match self.validity() {
+            Validity::True => false,
+            Validity::Unknown => {
+                self.judgement.inconclusive.is_none() && !self.rules.tolerates_unknown
+            }
+            Validity::False => true,
+        }
+    }
+
+    /// Returns the caveats, and the warnings that the user could deny.
+    pub(crate) fn caveats_and_warnings(&self) -> impl Iterator<Item = &Finding> {
+        let warnings = self
+            .findings
+            .iter()
+            .filter(|finding| finding.name().is_warning());
+        self.at(&self.judgement.caveats).chain(warnings)
+    }
+
+    /// Returns the name of the most important failure, if `deny` has it.
+    pub fn denied_caveat(&self) -> Option<Name> {
+        let name = self.failures().next()?.name();
+        self.case.denies(name).then_some(name)
     }
 
     /// Returns how the run ended.
@@ -315,15 +341,13 @@ impl Trial {
     }
 
     /// Returns whether the failure deserves a regression test. Any test shows a handler that is missing or
-    /// always fails, and none has the targets or the rules of a challenge.
+    /// always fails, and none has the targets of a challenge.
     pub fn is_worth_keeping(&self) -> bool {
         let answers = &self.answers;
         // Once a panic has ended a node, its other functions fail, too.
         let ended_later = !self.run.node_errors.ended.is_empty() && !answers.succeeded.is_empty();
         let always_fails = self.shows_only_errors() && !answers.failed.is_empty() && !ended_later;
-        let needs_challenge =
-            self.rules.requires_replies && matches!(self.failure(), Some(Finding::Dropped { .. }));
-        !always_fails && !answers.is_rejected() && !self.misses_only_targets() && !needs_challenge
+        !always_fails && !answers.is_rejected() && !self.misses_only_targets()
     }
 
     /// Returns the target whose figure is the most important failure. No single event explains it.
@@ -340,12 +364,12 @@ impl Trial {
             && self.failures().all(|finding| {
                 matches!(
                     finding,
-                    Finding::MissedTarget(_) | Finding::MissedReplication(_)
+                    Finding::MissedTarget(_) | Finding::NotReplicated(..)
                 )
             })
     }
 }
 
-fn kinds(findings: &[Finding]) -> Vec<Kind> {
-    findings.iter().map(Finding::kind).collect()
+fn charges(findings: &[Finding]) -> Vec<Charge> {
+    findings.iter().map(Finding::charge).collect()
 }

@@ -4,7 +4,7 @@
 //! do next. From the size on, they describe only the [`shown`] run. `glomer explain` prints what they leave out.
 
 use glomer_checkers_core::edn::Edn;
-use glomer_checkers_core::internal::shortened;
+use glomer_checkers_core::internal::{Name, shortened};
 use glomer_checkers_core::verdict::Validity;
 
 use crate::case::millis;
@@ -34,6 +34,8 @@ pub struct Layout<'a> {
     pub whole: &'a Report,
     /// The result of shrinking it, if any.
     pub smallest: Option<&'a Smallest<Report>>,
+    /// The settings that the failure needs beyond those of Maelstrom's command, each in a few words.
+    pub needed_load: &'a [String],
     /// The sentence that follows the messages which the diagram leaves out.
     pub way_to_all: Blocks,
     /// Number of columns of the diagram and the trails.
@@ -56,6 +58,11 @@ pub fn announcement(report: &Report) -> String {
         report.seed,
         reason.trim_end_matches(['.', ':'])
     )
+}
+
+/// Says that a run fails only because of `deny`.
+pub fn denial(name: Name) -> String {
+    format!("The run fails because the caveat `{name}` is denied.")
 }
 
 /// Returns the run that a failure shows: the smallest one, or else the whole one.
@@ -115,7 +122,7 @@ impl Layout<'_> {
         if !matches!(self.smallest, Some(Ok(_))) {
             settings.extend_from_slice(&shown.case.drawn);
             settings.extend(shown.run.described_choices());
-        } else if shown.rules.drew_latency {
+        } else if self.whole.case.draws {
             settings.push(format!("latency {} ms", millis(shown.plan.latency.mean())));
         }
         if self.whole.case.turn_latency.is_none() && !shown.fails_with_any_seed() {
@@ -125,7 +132,7 @@ impl Layout<'_> {
         if shown.shows_only_errors() && shown.run.journal.faults().is_empty() {
             settings.clear();
         }
-        settings.splice(0..0, shown.inquiry.needed_load.clone());
+        settings.splice(0..0, self.needed_load.iter().cloned());
         (!settings.is_empty()).then(|| format!("Settings: {}", settings.join(", ")))
     }
 
@@ -174,7 +181,9 @@ impl Layout<'_> {
             return None;
         }
 
-        let diagram = Diagram::of(shown, self.width);
+        let mut diagram = Diagram::of(shown, self.width);
+        // A failure that needs further clients may come from their equal ids.
+        diagram.shows_client_ids = !self.needed_load.is_empty();
         let is_drawn = has_order && !shown.results.why.turns.is_whole && diagram.adds_to_reason();
         Some(if is_drawn {
             diagram.in_lines(DIAGRAM_ROWS, &self.way_to_all)

@@ -1,26 +1,24 @@
 //! What the user reads of a run or a search. The terminal and the page only render it.
 
 pub mod blocks;
-pub(crate) mod coverage;
 pub mod diagram;
 pub mod failed_operations;
 pub mod failure;
 pub mod keep;
 pub mod results;
-mod scheduled;
 pub mod summary;
 
 use std::ops::Deref;
 use std::path::Path;
 
-use glomer_checkers_core::internal::{counted, listed, shortened};
+use glomer_checkers_core::internal::{Name, counted, listed, shortened};
 use glomer_checkers_core::verdict::Reason;
 use glomer_engine::internal::engine::problem::{Problem, ProblemKind};
 
 use self::results::Results;
 use self::summary::Summary;
 use crate::case::rules::ErrorRule;
-use crate::checks::finding::{Finding, Identity, Kind};
+use crate::checks::finding::{Finding, Kind};
 use crate::explanation::words::errors::{panicked, without_backtraces};
 use crate::inquiry::Inquiry;
 use crate::judge::{Ending, Trial};
@@ -67,24 +65,19 @@ impl Report {
             evidence_of_problem,
             inquiry,
         };
-        let caveat = match report.ending() {
-            Ending::Valid => Summary::from_run(&report).caveat(),
-            _ => None,
-        };
-        report.set_caveat(caveat);
+        if report.ending() == Ending::Valid {
+            let summary = Summary::from_run(&report);
+            let results = &mut report.results;
+            let mut names = summary.findings();
+            results.caveat = summary.caveat();
+            if let Some(further) = &report.inquiry.further {
+                results.caveat.clone_from(&further.caveat);
+                names.extend(&further.names);
+            }
+            results.findings = names.into_iter().map(Name::as_str).collect();
+        }
+        report.results.close_map();
         report
-    }
-
-    /// Sets what the closing line of a valid run names. A challenge has the caveats of all its runs.
-    pub fn set_caveat(&mut self, caveat: Option<String>) {
-        self.results.caveat = caveat;
-        self.results.close_map();
-    }
-
-    /// Returns what a valid verdict would hide, each in a few words.
-    pub(crate) fn caveats(&self) -> impl Iterator<Item = (Identity, String)> {
-        let caveats = self.at(&self.judgement.caveats);
-        caveats.map(|caveat| (caveat.identity(), self.headline(caveat)))
     }
 
     /// Describes a finding of the run in a few words.
@@ -119,16 +112,15 @@ impl Report {
         let Some(finding) = self.failures().next() else {
             return "valid".to_owned();
         };
-        if let Finding::Rejected { reason, .. } = finding {
-            return self
-                .decisive_reason()
-                .unwrap_or(reason)
-                .headline()
-                .to_owned();
+        let is_of_code = finding.kind() < Kind::UnusableRequest || finding.location().is_some();
+        if let Some(reason) = self.decisive_reason()
+            && (!is_of_code || matches!(finding, Finding::Rejected { .. }))
+        {
+            return reason.headline().to_owned();
         }
         let message = self.message_of_program(finding);
         let parts = [
-            Some(finding.name()),
+            Some(finding.label()),
             finding
                 .location()
                 .map(|location| location.trim_end_matches(':')),

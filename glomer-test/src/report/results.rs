@@ -1,8 +1,10 @@
 //! The results of a run, in Maelstrom's terms.
 
+use std::collections::BTreeSet;
+
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{History, OpType};
-use glomer_checkers_core::verdict::{Validity, Verdict};
+use glomer_checkers_core::verdict::{Reason, Validity, Verdict};
 use glomer_engine::internal::drivers::run::{Run, Timing};
 use glomer_engine::internal::engine::journal::{Counts, Journal};
 use glomer_engine::internal::version::{self, Versioned};
@@ -10,6 +12,7 @@ use glomer_runtime::sim::Delivery;
 use hdrhistogram::Histogram;
 
 use super::failed_operations::Failures;
+use crate::checks::finding::Finding;
 use crate::checks::verdicts::{Verdicts, WARNINGS, WHY};
 use crate::explanation::Explanation;
 use crate::explanation::warnings::warnings;
@@ -44,6 +47,8 @@ pub struct Results {
     pub commands: Vec<String>,
     /// What a valid verdict would hide. The closing line names it.
     pub caveat: Option<String>,
+    /// The stable names of the findings, such as `lost-value`: first of the reasons, then of the caveats.
+    pub findings: Vec<&'static str>,
     /// Whether faults kept clients from asking anything, which makes the run inconclusive.
     pub asked_nothing: bool,
     /// How messages were delivered, if that may have hidden stale reads.
@@ -68,6 +73,7 @@ impl Results {
             validity: checked.validity(),
             map: checked.to_edn(history),
             checked: checked.clone(),
+            findings: names(&why, []),
             why,
             warnings,
             commands: Vec::new(),
@@ -86,6 +92,10 @@ impl Results {
             (WARNINGS, (!self.warnings.is_empty()).then_some(warnings)),
             (WHY, self.why.to_edn()),
             ("delivery", self.delivery.map(Edn::from)),
+            (
+                "findings",
+                (!self.findings.is_empty()).then(|| Edn::vector(self.findings.iter().copied())),
+            ),
             ("caveat", self.caveat.as_deref().map(Edn::from)),
             ("valid?", Some(self.validity.into())),
         ];
@@ -160,11 +170,13 @@ impl Results {
             Some(warnings) => warnings.clone(),
             None => checked.warnings().map(str::to_owned).collect(),
         };
+        let further = inquiry.further.clone().unwrap_or_default();
         let all = [
             inquiry.warnings.clone(),
             run.warnings.clone(),
             of_checkers,
             warnings(trial),
+            further.warnings,
         ];
         let hides = trial.validity() == Validity::True
             && !plan.latency.mean().is_zero()
@@ -174,8 +186,9 @@ impl Results {
             warnings: all.concat(),
             checked: checked.clone(),
             validity: trial.validity(),
+            findings: names(&why, trial.at(&trial.judgement.caveats)),
             why,
-            commands: Vec::new(),
+            commands: further.commands,
             caveat: None,
             asked_nothing: trial.judgement.inconclusive == Some(Inconclusive::Outage)
                 && !trial.answers.failed.is_empty(),
@@ -184,6 +197,17 @@ impl Results {
             map,
         }
     }
+}
+
+/// Returns the names of reasons and caveats, each once.
+fn names<'a>(
+    why: &Explanation,
+    caveats: impl IntoIterator<Item = &'a Finding>,
+) -> Vec<&'static str> {
+    let caveats = caveats.into_iter().map(|caveat| caveat.name().as_str());
+    let mut seen = BTreeSet::new();
+    let all = why.reasons().iter().map(Reason::name).chain(caveats);
+    all.filter(|name| seen.insert(*name)).collect()
 }
 
 impl Verdicts {

@@ -4,23 +4,18 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Write};
 
-use glomer_checkers_core::internal::{counted, listed, without_numbers};
+use glomer_checkers_core::internal::{Name, counted, listed, without_numbers};
 use glomer_checkers_core::verdict::Validity;
 use glomer_engine::faults::{Fault, Faults, PowerLoss};
 use glomer_engine::internal::RoundCounts;
 use glomer_engine::internal::engine::Hits;
-use glomer_engine::internal::engine::impact::{Awaited, AwaitedStep, FaultUse};
+use glomer_engine::internal::engine::impact::{Awaited, FaultUse};
 
-use super::coverage::Coverage;
-use super::scheduled::{self, Scheduled};
-use crate::case::rules::{ErrorRule, Role};
-use crate::checks::finding::{Identity, Kind};
+use crate::case::rules::ErrorRule;
+use crate::checks::finding::{Finding, Identity};
 use crate::explanation::without_backtraces;
 use crate::judge::{Ending, Inconclusive, Shortfall, Tally, Trial};
 use crate::report::Report;
-
-/// A search warns if at least one in this many runs was inconclusive.
-const MANY_INCONCLUSIVE: u64 = 5;
 
 /// Maximum number of further seeds that are kept of runs that are alike.
 const OTHER_SEEDS: usize = 5;
@@ -53,35 +48,18 @@ pub struct Summary {
     power_losses: u64,
     invariants: usize,
     states: u64,
-    coverage: Coverage,
-    faults: BTreeMap<String, FaultUse>,
-    /// The steps for which the kills of a schedule waited, each with whether it came in some run.
-    awaited_steps: Vec<AwaitedStep>,
-    scheduled: Scheduled,
-    wrote_to_disk: bool,
-    /// The faults from which the seeds draw.
-    offered: Vec<String>,
-    /// The faults that the user asked for only through a set.
-    of_set: BTreeSet<String>,
-    /// Whether a node sent a message to another one.
-    nodes_talked: bool,
     /// Whether nodes used services that partitions did not reach.
     spared_services: bool,
-    role: Role,
-    /// Whether the search runs only a few of its seeds.
-    is_partial: bool,
     /// Whether a run was inconclusive in its final phase, which a longer recovery time may change.
     lacks_recovery: bool,
     /// Whether the runs have no probes.
     lacks_probes: bool,
     /// Warnings of the runs, by their common part.
     warnings: BTreeMap<String, Repeated>,
-    /// What the valid runs would hide, by its kind.
-    caveats: BTreeMap<Identity, Repeated>,
-    /// The runs with a reply after which Maelstrom would stop reading a node.
-    late_replies: Option<Repeated>,
-    /// The runs that ended during a message loop.
-    loops: Option<Repeated>,
+    /// The caveats of the runs, and their warnings that have a name.
+    caveats: BTreeMap<Name, Repeated>,
+    /// The names of the findings that failed a run.
+    failed_by: BTreeSet<Name>,
 }
 
 /// The runs that are inconclusive for the same reason.
@@ -128,18 +106,16 @@ impl Repeated {
 impl Summary {
     /// Returns the summary of a search that need not reach these cases of `sometimes`.
     pub fn allowing_unreached(cases: &[String]) -> Summary {
-        Summary {
-            coverage: Coverage::with_optional(cases),
-            ..Summary::default()
-        }
+        let mut summary = Summary::default();
+        summary.tally.demands.allow_unreached(cases);
+        summary
     }
 
     /// Returns the summary of a search that runs only a few of its seeds.
     pub(crate) fn partial() -> Summary {
-        Summary {
-            is_partial: true,
-            ..Summary::default()
-        }
+        let mut summary = Summary::default();
+        summary.tally.demands.is_partial = true;
+        summary
     }
 
     /// Returns the summary of a single run.
@@ -151,7 +127,8 @@ impl Summary {
 
     /// Says what a valid search has not shown, if its processes were killed and never lost power.
     pub fn untested_syncs(&self) -> Option<&'static str> {
-        let is_untested = self.final_kills > 0 && !self.faults.contains_key(PowerLoss.name());
+        let is_untested =
+            self.final_kills > 0 && !self.tally.demands.faults.contains_key(PowerLoss.name());
         (is_untested && self.ending() == Ending::Valid).then_some(
             "A kill keeps unsynced writes. To drop them, add the fault `power-loss` in virtual time.",
         )
@@ -164,8 +141,7 @@ impl Summary {
         self.hits += report.run.hits;
         self.validities[report.validity() as usize] += 1;
         let answers = &report.answers;
-        let rules = report.rules;
-        self.tally.add(seed, &report.judgement, answers, rules);
+        self.tally.add(report);
         if let Some(why) = report.judgement.inconclusive {
             self.add_inconclusive(report, why);
         }
@@ -183,27 +159,9 @@ impl Summary {
         }
         self.invariants = run.checked_states.len();
         self.states += report.checked_states();
-        self.coverage.add(&report.run);
-        self.role = rules.role_of_search();
-        self.nodes_talked |= report.run.impact.nodes_talked;
-        self.spared_services |= report.run.impact.spared_services;
+        self.spared_services |= run.impact.spared_services;
 
-        self.wrote_to_disk |= run.impact.wrote_to_disk;
-        self.scheduled.add(report);
-        self.note_set(&report.plan.faults);
-        for fault in &run.impact.faults {
-            let all = self.faults.entry(fault.name.clone());
-            all.and_modify(|all| all.add(fault))
-                .or_insert_with(|| fault.clone());
-        }
-        for (index, step) in run.impact.awaited_steps.iter().enumerate() {
-            match self.awaited_steps.get_mut(index) {
-                Some(known) => known.came |= step.came,
-                None => self.awaited_steps.push(step.clone()),
-            }
-        }
-
-        let causes = if rules.errors == ErrorRule::Warn {
+        let causes = if report.rules.errors == ErrorRule::Warn {
             report.run.node_errors.causes.as_slice()
         } else {
             &[]
@@ -218,32 +176,29 @@ impl Summary {
         let warnings = report.results.warnings.iter().cloned().chain(errors);
         // Checkers and nodes give their warnings as sentences. The warning of a caveat cites its first request, whose
         // function differs from run to run.
-        let caveats: Vec<(Identity, String)> = report.caveats().collect();
+        let caveats = report.caveats_and_warnings();
+        let caveats: Vec<_> = caveats
+            .map(|finding| (finding, report.headline(finding)))
+            .collect();
         let kind = |warning: &str| {
-            let mut doubts = caveats
+            let own = caveats
                 .iter()
-                .filter(|(identity, _)| identity.kind == Kind::Doubt);
-            let own = doubts.find(|(_, headline)| warning.starts_with(headline));
-            without_numbers(own.map_or(warning, |(identity, _)| identity.what()))
+                .find(|(_, headline)| warning.starts_with(headline));
+            without_numbers(own.map_or(warning, |(finding, _)| finding.label()))
         };
         count(
             &mut self.warnings,
             seed,
             warnings.map(|warning| (kind(&warning), warning)),
         );
-        count(&mut self.caveats, seed, caveats.into_iter());
-        if let Some(kind) = &run.epilogue.late_reply {
-            let text = format!("the handler for `{kind}` replies too late for the real Maelstrom");
-            self.late_replies.get_or_insert_default().add(seed, text);
-        }
-        if let Some(kind) = &run.epilogue.unfinished_loop {
-            let text = format!("`{kind}` still loops when the run ends");
-            self.loops.get_or_insert_default().add(seed, text);
-        }
+        let by_name = caveats
+            .into_iter()
+            .map(|(finding, headline)| (finding.name(), headline));
+        count(&mut self.caveats, seed, by_name);
         if let Some(why) = &report.inquiry.unrepeatable {
-            self.unrepeatable
-                .get_or_insert_default()
-                .add(seed, why.to_owned());
+            let runs = self.unrepeatable.get_or_insert_default();
+            runs.add(seed, why.to_owned());
+            self.tally.unrepeatable = Some(runs.seed);
         }
 
         if report.has_failed()
@@ -251,6 +206,7 @@ impl Summary {
         {
             let alike = self.failures.entry(failure).or_default();
             alike.add(seed, report.main_failure());
+            self.failed_by.extend(report.failures().map(Finding::name));
         }
     }
 
@@ -297,15 +253,8 @@ impl Summary {
     /// Returns the summary of a search whose seeds draw from these faults.
     #[must_use]
     pub fn drawing(mut self, faults: &Faults) -> Summary {
-        self.offered = faults.iter().map(|fault| fault.name().to_owned()).collect();
-        self.note_set(faults);
+        self.tally.demands.offer(faults);
         self
-    }
-
-    fn note_set(&mut self, faults: &Faults) {
-        let of_set = faults.iter().filter(|fault| fault.is_of_set());
-        self.of_set
-            .extend(of_set.map(|fault| fault.name().to_owned()));
     }
 
     /// Returns a table of the failed runs, with a line for each kind.
@@ -323,7 +272,7 @@ impl Summary {
 
     /// Returns the number of runs.
     pub fn total(&self) -> u64 {
-        self.tally.endings.iter().sum()
+        self.tally.total()
     }
 
     /// Returns the number of runs with this verdict.
@@ -331,50 +280,9 @@ impl Summary {
         self.validities[validity as usize]
     }
 
-    fn inconclusive_runs(&self) -> u64 {
-        self.inconclusive.values().map(|group| group.runs).sum()
-    }
-
     /// Returns the verdict on all runs, and why the search fails if none of its runs did.
     pub fn verdict(&self) -> (Ending, Option<Shortfall>) {
-        self.tally.judge(self.untested())
-    }
-
-    /// Returns a fault or the cases that the user asked for, if no run had them.
-    fn untested(&self) -> Option<Shortfall> {
-        if self.total() > 1
-            && let Some(unmet) = self.scheduled.unmet()
-        {
-            let text = format!(
-                "in all {} runs, {unmet}; {}",
-                self.total(),
-                scheduled::ADVICE
-            );
-            return Some(Shortfall::IdleFault(text));
-        }
-        if !self.is_whole_search() {
-            return None;
-        }
-
-        let mut idle = self.idle_faults();
-        if let Some(fault) = idle.find(|fault| !self.of_set.contains(&fault.name)) {
-            return Some(Shortfall::IdleFault(idle_with_advice(fault)));
-        }
-        if let Some(name) = self
-            .undrawn_faults()
-            .find(|name| !self.of_set.contains(*name))
-        {
-            let text = format!("no seed drew the fault `{name}`; add seeds");
-            return Some(Shortfall::IdleFault(text));
-        }
-        let cases = self.coverage.unreached();
-        (!cases.is_empty()).then_some(Shortfall::Unreached(cases))
-    }
-
-    fn undrawn_faults(&self) -> impl Iterator<Item = &String> {
-        self.offered
-            .iter()
-            .filter(|name| !self.faults.contains_key(*name))
+        self.tally.judge()
     }
 
     /// Returns the verdict on all runs.
@@ -382,13 +290,9 @@ impl Summary {
         self.verdict().0
     }
 
-    /// Returns whether the runs must have each case and each named fault. A single run or a replay may leave one out.
-    fn is_whole_search(&self) -> bool {
-        self.total() > 1 && self.role != Role::Replay && !self.is_partial
-    }
-
     /// Returns one line that says what the runs examined.
     pub fn evidence(&self) -> String {
+        let demands = &self.tally.demands;
         let mut line = format!(
             "{}: {}",
             amount(self.total(), "run"),
@@ -397,7 +301,7 @@ impl Summary {
         if self.results < self.operations {
             let _ = write!(line, " ({} with a result)", grouped(self.results));
         }
-        let effective = self.faults.values().filter(|fault| fault.struck);
+        let effective = demands.faults.values().filter(|fault| fault.struck);
         let began: Vec<(&str, u64)> = effective
             .filter_map(|fault| Some((&*fault.name, fault.began?)))
             .collect();
@@ -430,11 +334,11 @@ impl Summary {
             let runs = amount(self.power_losses, "run");
             let _ = write!(line, "; {runs} ended with a power loss");
         }
-        if self.inconclusive_runs() > 0 {
+        if self.tally.inconclusive_runs > 0 {
             let _ = write!(
                 line,
                 "; {} inconclusive",
-                amount(self.inconclusive_runs(), "run")
+                amount(self.tally.inconclusive_runs, "run")
             );
         }
         if self.lacks_probes {
@@ -443,23 +347,30 @@ impl Summary {
         if let Some(needless) = self.needless_faults() {
             let _ = write!(line, "; {needless}");
         }
-        let idle = self.faults.values().filter(|fault| self.is_idle(fault));
-        let idle = idle.filter(|fault| self.of_set.contains(&fault.name));
+        let idle = demands
+            .faults
+            .values()
+            .filter(|fault| demands.is_idle(fault));
+        let idle = idle.filter(|fault| demands.is_of_set(fault));
         let idle: Vec<String> = idle.map(|fault| format!("`{}`", fault.name)).collect();
-        if !idle.is_empty() && self.role != Role::Replay {
+        if !idle.is_empty() && !demands.is_of_schedule {
             let _ = write!(line, "; {} affected nothing", idle.join(", "));
         }
-        let left_out = self.undrawn_faults().map(|name| format!("`{name}`"));
+        let left_out = demands.undrawn().map(|name| format!("`{name}`"));
         let left_out: Vec<String> = left_out.collect();
-        if !left_out.is_empty() && self.role != Role::Replay {
+        if !left_out.is_empty() && !demands.is_of_schedule {
             let _ = write!(line, "; no seed drew {}", left_out.join(", "));
         }
-        line + &self.coverage.evidence()
+        line + &demands.coverage.evidence()
     }
 
     /// Names the faults of the network if the nodes do not use it. Such nodes are immune to these faults.
     pub fn needless_faults(&self) -> Option<String> {
-        let needless = self.faults.values().filter(|fault| self.is_needless(fault));
+        let demands = &self.tally.demands;
+        let needless = demands
+            .faults
+            .values()
+            .filter(|fault| demands.is_needless(fault));
         let names: Vec<String> = needless.map(|fault| format!("`{}`", fault.name)).collect();
         let names: Vec<&str> = names.iter().map(String::as_str).collect();
         (!names.is_empty()).then(|| {
@@ -477,74 +388,36 @@ impl Summary {
 
     /// Says how to give needless partitions an effect, if the nodes use services.
     pub fn way_to_services(&self) -> Option<&'static str> {
+        let demands = &self.tally.demands;
         let drops_nothing =
-            |fault: &FaultUse| self.is_needless(fault) && fault.awaits == Some(Awaited::Drop);
-        (self.spared_services && self.faults.values().any(drops_nothing)).then_some(
+            |fault: &FaultUse| demands.is_needless(fault) && fault.awaits == Some(Awaited::Drop);
+        (self.spared_services && demands.faults.values().any(drops_nothing)).then_some(
             "to let partitions cut nodes off from the services, set --partition-services or `Test::partition_services`",
         )
-    }
-
-    fn is_idle(&self, fault: &FaultUse) -> bool {
-        let had_nothing_to_lose = fault.cuts_power && !self.wrote_to_disk;
-        had_nothing_to_lose || !fault.struck && !self.is_needless(fault)
-    }
-
-    fn is_needless(&self, fault: &FaultUse) -> bool {
-        // A user who aims a fault at a node or a message type expects messages.
-        let is_aimed = fault.is_aimed || fault.awaits == Some(Awaited::OneMessage);
-        !self.nodes_talked && !fault.struck && fault.awaits_messages() && !is_aimed
     }
 
     /// Returns the warnings about the search as a whole: many runs were inconclusive, or a fault
     /// did nothing.
     pub fn warnings(&self) -> Vec<String> {
         let (ending, shortfall) = self.verdict();
-        let idle = self.idle_faults().map(idle_with_advice);
-        let idle = idle.filter(|text| shortfall != Some(Shortfall::IdleFault(text.clone())));
-        let missed = self.missed_crash_point().map(|missed| {
-            missed + "; unless your fix has removed that call or message, search again for a new schedule"
+        let failed_by = shortfall.map(|shortfall| shortfall.to_string());
+        let caveats = self.tally.caveats().filter_map(|caveat| {
+            let text = match caveat.name {
+                Name::ManyInconclusive => self.cause_of_inconclusive()?,
+                Name::IdleSchedule if ending != Ending::Valid => return None,
+                Name::IdleSchedule | Name::IdleFault => caveat.with_advice(),
+                // Each output has its own line for that.
+                _ => return None,
+            };
+            (failed_by.as_ref() != Some(&text)).then(|| caveat.name.after(&text))
         });
-        let unmet = match (self.scheduled.unmet(), ending) {
-            (Some(unmet), Ending::Valid) => Some(format!("{unmet}; {}", scheduled::ADVICE)),
-            _ => None,
-        };
-        let all = self
-            .many_inconclusive()
-            .into_iter()
-            .chain(missed.or(unmet))
-            .chain(idle);
-        all.chain(self.coverage.unknown_optional()).collect()
+        caveats
+            .chain(self.tally.demands.coverage.unknown_optional())
+            .collect()
     }
 
-    /// Names a crash point of a schedule that no run has reached. A variant may well miss one.
-    fn missed_crash_point(&self) -> Option<String> {
-        let step = self.awaited_steps.iter().find(|step| !step.came)?;
-        Some(format!(
-            "a crash of the schedule never reached its crash point {}, so its bug may still be there",
-            step.kind
-        ))
-    }
-
-    /// Returns the requested faults that took effect in no run. A schedule brings its own faults,
-    /// and a set has done its job if any of its faults took effect.
-    fn idle_faults(&self) -> impl Iterator<Item = &FaultUse> {
-        let is_of_set = |fault: &FaultUse| self.of_set.contains(&fault.name);
-        let set_took_effect = self
-            .faults
-            .values()
-            .any(|fault| fault.struck && is_of_set(fault));
-        let is_asked_for = move |fault: &&FaultUse| {
-            (self.role != Role::Replay || fault.began.is_none())
-                && !(set_took_effect && is_of_set(fault))
-        };
-        self.faults
-            .values()
-            .filter(is_asked_for)
-            .filter(|fault| self.is_idle(fault))
-    }
-
-    fn many_inconclusive(&self) -> Option<String> {
-        let runs = self.inconclusive_runs();
+    fn cause_of_inconclusive(&self) -> Option<String> {
+        let runs = self.tally.inconclusive_runs;
         let total = self.total();
         let (why, commonest) = self
             .inconclusive
@@ -560,7 +433,7 @@ impl Summary {
             "raise the time limit, and set a higher rate"
         };
         let cause = match why {
-            Inconclusive::Outage if commonest.setting.1 == 0.0 || !self.nodes_talked => {
+            Inconclusive::Outage if commonest.setting.1 == 0.0 || !self.tally.demands.nodes_talked => {
                 format!("faults kept operations from succeeding; {remedy}")
             }
             Inconclusive::Outage => format!(
@@ -583,7 +456,7 @@ impl Summary {
                 "operations failed without a fault, at a mean latency of {range} ms; set a lower latency"
             ),
         };
-        (runs * MANY_INCONCLUSIVE >= total).then(|| match total {
+        Some(match total {
             1 => format!("the run was inconclusive: {cause}"),
             _ => format!(
                 "{runs} of {total} runs were inconclusive. In {} of them, first with seed {}, {cause}",
@@ -608,43 +481,22 @@ impl Summary {
 
     /// Returns the warning about cases that no run reached, unless they fail the search.
     pub fn unreached_cases(&self) -> Option<String> {
-        Some(self.coverage.unreached())
-            .filter(|cases| !cases.is_empty() && !self.is_whole_search())
+        let demands = &self.tally.demands;
+        Some(demands.coverage.unreached())
+            .filter(|cases| !cases.is_empty() && !demands.is_whole_search())
             .map(|cases| Shortfall::Unreached(cases).to_string())
     }
 
-    /// Returns the most important caveat about the nodes. A challenge has fixed options, so caveats about these
-    /// would not help.
+    /// Returns the most important caveat or named warning of the runs. A challenge has fixed options, so caveats about
+    /// these would not help.
     pub fn caveat_of_challenge(&self) -> Option<String> {
-        let kinds = [
-            Kind::Panic,
-            Kind::Unanswered,
-            Kind::SlowReplies,
-            Kind::Doubt,
-        ];
-        let group = kinds.into_iter().find_map(|kind| self.first_caveat(kind));
-        Some(
-            self.describe(
-                group
-                    .or(self.loops.as_ref())
-                    .or(self.late_replies.as_ref())?,
-            ),
-        )
+        let (name, runs) = self.caveats.first_key_value()?;
+        Some(name.after(&self.describe(runs)))
     }
 
-    /// Returns whether a run had a caveat of this kind.
-    pub fn has_caveat(&self, identity: &Identity) -> bool {
-        self.caveats.contains_key(identity)
-    }
-
-    fn first_caveat(&self, kind: Kind) -> Option<&Repeated> {
-        let groups = self
-            .caveats
-            .iter()
-            .filter(|(identity, _)| identity.kind == kind);
-        groups
-            .map(|(_, group)| group)
-            .min_by_key(|group| group.seed)
+    /// Returns the names of the caveats and warnings of the runs.
+    pub fn caveat_names(&self) -> impl Iterator<Item = Name> {
+        self.caveats.keys().copied()
     }
 
     fn describe(
@@ -659,38 +511,33 @@ impl Summary {
         }
     }
 
-    /// Returns what the verdict would hide if it is valid.
+    /// Returns the caveats of single runs and of all together, each with its text.
+    fn all_caveats(&self) -> impl Iterator<Item = (Name, String)> {
+        let of_runs = self.caveats.iter().filter(|(name, _)| !name.is_warning());
+        let of_runs = of_runs.map(|(name, runs)| (*name, self.describe(runs)));
+        of_runs.chain(
+            self.tally
+                .caveats()
+                .map(|caveat| (caveat.name, caveat.text)),
+        )
+    }
+
+    /// Returns what the verdict would hide if it is valid, with its name.
     pub fn caveat(&self) -> Option<String> {
-        // No other caveat may hide a stuck node or request.
-        let stuck = self
-            .first_caveat(Kind::Stuck)
-            .or(self.first_caveat(Kind::Unanswered));
-        if stuck.is_none() && self.many_inconclusive().is_some() {
-            return Some(format!(
-                "{} of {} runs were inconclusive",
-                self.inconclusive_runs(),
-                self.total()
-            ));
-        }
-        let unmet = self.scheduled.unmet().map(str::to_owned);
-        if stuck.is_none()
-            && let Some(missed) = self.missed_crash_point().or(unmet)
-        {
-            return Some(missed);
-        }
-        let most_frequent = by_frequency(&self.caveats).first().copied();
-        let Some(group) = stuck.or(self.first_caveat(Kind::Panic)).or(most_frequent) else {
-            let unrepeatable = if self.role == Role::Search {
-                self.unrepeatable.as_ref()
-            } else {
-                None
-            };
-            let idle = self.idle_faults().next().map(idle);
-            return idle
-                .or(unrepeatable
-                    .map(|group| format!("seed {} may not reproduce its run", group.seed)));
-        };
-        Some(self.describe(group))
+        let (name, text) = self.all_caveats().min_by_key(|(name, _)| *name)?;
+        Some(name.after(&text))
+    }
+
+    /// Returns the names of what failed the runs, and of their caveats.
+    pub fn findings(&self) -> BTreeSet<Name> {
+        let shortfall = self.verdict().1.map(|shortfall| shortfall.name());
+        let caveats = self.all_caveats().map(|(name, _)| name);
+        self.failed_by
+            .iter()
+            .copied()
+            .chain(shortfall)
+            .chain(caveats)
+            .collect()
     }
 
     /// Names the invalid runs of a search whose closing line speaks only of the runs that were cut short.
@@ -713,27 +560,6 @@ impl fmt::Display for Summary {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let runs = if self.total() == 1 { "run" } else { "runs" };
         write!(f, "{} {runs}: {}", self.total(), self.counts())
-    }
-}
-
-/// Says that a fault did nothing.
-fn idle(fault: &FaultUse) -> String {
-    match fault.began {
-        // The crash of all nodes after the probes may still have been a power loss.
-        Some(0) => format!("the fault `{}` never began in the load phase", fault.name),
-        _ if fault.struck => format!("the fault `{}` had nothing to lose", fault.name),
-        _ => format!("the fault `{}` had no effect", fault.name),
-    }
-}
-
-fn idle_with_advice(fault: &FaultUse) -> String {
-    match fault.began {
-        Some(0) if fault.is_aimed => {
-            idle(fault)
-                + "; check that a node has its state type, meets its condition and is not spared, or raise the time limit"
-        }
-        Some(0) => idle(fault) + "; raise the time limit, or lower the nemesis interval",
-        _ => format!("{}, because {}", idle(fault), fault.why_idle()),
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use glomer_checkers_core::internal::Name;
 use glomer_engine::internal::drivers::node_errors::Cause;
 use glomer_engine::internal::drivers::run::{Incident, Run, Unsettled};
 use glomer_engine::internal::drivers::unhandled::ErrorEvent;
@@ -9,6 +10,7 @@ use glomer_engine::internal::engine::epilogue::Epilogue;
 use glomer_engine::internal::engine::stderr::Stderr;
 use serde::{Deserialize, Serialize};
 
+use crate::case::Case;
 use crate::case::rules::Rules;
 use crate::checks::FailedCheck;
 use crate::checks::finding::Finding;
@@ -19,8 +21,8 @@ use crate::report::Report;
 #[serde(default)]
 pub struct Observations {
     /// The rules by which the run was judged.
-    #[serde(default = "Rules::lenient")]
-    pub rules: Rules,
+    #[serde(default = "StoredRules::lenient")]
+    pub rules: StoredRules,
     /// What the liveness check found. An older file may lack it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub epilogue: Option<StoredEpilogue>,
@@ -59,6 +61,41 @@ pub struct Observations {
     pub original_passes_maelstrom: bool,
 }
 
+/// The rules of a run, with the keys that earlier versions had in place of `is_replay` and the setting `deny`.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct StoredRules {
+    #[serde(flatten)]
+    rules: Rules,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    role: Option<String>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    requires_replies: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    requires_replication: bool,
+}
+
+impl StoredRules {
+    fn new(rules: Rules) -> StoredRules {
+        StoredRules {
+            rules,
+            ..StoredRules::default()
+        }
+    }
+
+    /// Returns the rules of a run that has stored none.
+    pub fn lenient() -> StoredRules {
+        StoredRules::new(Rules::lenient())
+    }
+
+    /// Gives a case these rules.
+    pub fn apply_to(&self, case: &mut Case) {
+        case.rules = self.rules;
+        case.rules.is_replay |= self.role.as_deref() == Some("replay");
+        case.add_denied(self.requires_replies.then_some(Name::Unanswered));
+        case.add_denied(self.requires_replication.then_some(Name::NotReplicated));
+    }
+}
+
 /// What happened after the main phase, apart from the entries.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct StoredEpilogue {
@@ -82,7 +119,7 @@ impl Observations {
         Observations {
             unused_options,
             caveat: report.results.caveat.clone(),
-            rules: report.rules,
+            rules: StoredRules::new(report.rules),
             epilogue: Some(StoredEpilogue {
                 found: run.epilogue.clone(),
                 entries: run.epilogue.history.0.len(),

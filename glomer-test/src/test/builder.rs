@@ -14,7 +14,7 @@ use glomer_runtime::sim::{CheckedState, Delivery, Invariant, Latency, Turn};
 
 use super::Test;
 use super::Tested;
-use crate::case::rules::{Role, Rules};
+use crate::case::forms::DENIED;
 use crate::case::{
     Case, ClockKind, Concurrency, DeliveryOrder, LatencyDist, NemesisTargets, NemesisTiming,
     numbered_nodes,
@@ -25,16 +25,12 @@ use crate::inquiry::limits::USUAL_LIMIT;
 impl Test {
     /// Creates a test of this workload with 100 seeds, from 0 upwards.
     pub fn new(workload: impl Workload) -> Test {
-        let rules = Rules {
-            role: Role::Search,
-            ..Rules::default()
-        };
         Test {
             workload: AnyWorkload::new(workload),
             case: Case {
                 clock: Some(ClockKind::Virtual),
+                draws: true,
                 draws_choices: true,
-                rules,
                 ..Case::default()
             },
             defaults: Case::default(),
@@ -371,6 +367,20 @@ impl Test {
         self
     }
 
+    /// Fails the test for the caveat with this name, such as `"late"`, or with `"caveats"` for any. Each caveat ends
+    /// with its name in brackets.
+    ///
+    /// # Panics
+    /// If no caveat has that name. The message lists the names.
+    #[track_caller]
+    pub fn deny(mut self, name: &str) -> Test {
+        match (DENIED.read)(name) {
+            Ok(names) => self.case.add_denied(names),
+            Err(error) => panic!("`deny`: {error}"),
+        }
+        self
+    }
+
     /// Accepts all runs whose verdict is unknown, even if a checker could not read the history or a
     /// function never succeeded in the main phase. At least one run must still be valid. An inconclusive run never
     /// ends a test, even without this call.
@@ -490,8 +500,8 @@ impl Test {
     /// does not set has its recorded value. Latencies and random numbers
     /// follow from the seed of the schedule, or from each of the [`seeds`](Test::seeds).
     ///
-    /// A smallest run passes once its failure is gone, even if it has too few operations for all checks.
-    /// It fails if a function works neither in the run nor in its probes.
+    /// A smallest run passes once its failure is gone and its probes pass, even if it has too few operations for all
+    /// checks. Without probes, such a run is inconclusive.
     pub fn schedule(mut self, schedule: Schedule) -> Test {
         if self.case.schedule.replace(Arc::new(schedule)).is_some() {
             let warning = "a later schedule replaced an earlier one; write one test for each";

@@ -28,7 +28,6 @@ use glomer_runtime::sim::Latency;
 
 use super::status::Status;
 use super::{Test, Tests};
-use crate::case::rules::Role;
 use crate::case::{Case, Concurrency, DeliveryOrder, LatencyDist, numbered_nodes};
 use crate::inquiry::{Lab, Purpose};
 use crate::judge::Trial;
@@ -163,7 +162,7 @@ impl Test {
         case.nemesis = None;
         case.swarm = false;
         // The few operations need not include all functions, as in a replay.
-        case.rules.role = Role::Replay;
+        case.rules.is_replay = true;
         case.concurrency = case
             .concurrency
             .or(Concurrency::fewest(&case.plan(&self.workload, seed)?, 1));
@@ -213,9 +212,9 @@ impl Test {
             }
             level = next.into_values().flatten().collect();
         }
-        search.summary().tally.empty_baseline = (!first.examined_something()).then_some(seed);
-        // As a run of a search, the run without deviations explains what it lacks.
-        case.rules.role = Role::Search;
+        search.summary().tally.add_baseline(&first);
+        // Without the excuse of a replay, the run without deviations explains what it lacks.
+        case.rules.is_replay = false;
         let mut tests = self.conclude(search, last, &|_| Ok((case.clone(), plan.clone())))?;
         tests.coverage =
             (tests.refused.is_none()).then(|| coverage(deviations, &first.run.schedule));

@@ -8,7 +8,7 @@ use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
 use std::{env, io, thread};
 
-use glomer_checkers_core::internal::without_numbers;
+use glomer_checkers_core::internal::{Name, without_numbers};
 use glomer_checkers_core::verdict::Validity;
 use glomer_runtime::internal::{chosen_seed, warn};
 use glomer_runtime::sim::command_for;
@@ -101,6 +101,15 @@ impl Tests {
         own.chain(self.summary.warnings())
             .chain(of_runs)
             .chain(self.summary.needless_faults_warning())
+            .collect()
+    }
+
+    /// Returns the stable names of what failed the test and of its caveats, such as `lost-value` and `late`, each once.
+    pub fn findings(&self) -> Vec<&'static str> {
+        self.summary
+            .findings()
+            .into_iter()
+            .map(Name::as_str)
             .collect()
     }
 
@@ -240,6 +249,7 @@ impl Tests {
         let layout = Layout {
             whole,
             smallest,
+            needed_load: &[],
             way_to_all: way_to_all.into(),
             width,
         };
@@ -282,6 +292,7 @@ impl Tests {
         hints.extend(self.way_to_keep(whole));
         hints.extend(self.strength.as_ref().map(Strength::to_string));
 
+        hints.extend(whole.denied_caveat().map(failure::denial));
         if whole.may_tolerate_errors() {
             hints.push("To accept errors of nodes, call `.tolerate_panics()`.");
         }

@@ -320,7 +320,6 @@ impl Test {
         last: Option<Investigation>,
         seeds: &Inputs<'_>,
     ) -> Result<Tests, String> {
-        search.summary().tally.accepts_independence = true;
         let (mut refused, shrunk) = last.map(|run| (run.report, run.smallest)).unzip();
         let shortfall = search.show_shortfall(seeds, &|_| Ok(()));
         if let Some((shortfall, Some(mut inquiry))) =

@@ -9,6 +9,7 @@ use std::{io, thread};
 use glomer_checkers_core::checker::Availability;
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{History, Op, OpType, Process};
+use glomer_checkers_core::internal::Name;
 use glomer_checkers_core::verdict::{Reason, Verdict};
 use glomer_engine::internal::drivers::node_records::NodeRecords;
 use glomer_engine::internal::drivers::run::{Incident, Run};
@@ -135,7 +136,7 @@ fn reason(failed: &FailedCluster<'_>, run: &Run) -> Reason {
     let test = thread::current().name().unwrap_or("test").to_owned();
     let headline = format!("{test} failed at {:?}", failed.now);
     let lines = failed.panic.iter().flat_map(|panic| panic.lines());
-    lines.fold(Reason::new(headline), |reason, line| {
+    lines.fold(Name::FailedCheck.reason(headline), |reason, line| {
         reason.because(line, [])
     })
 }

@@ -10,7 +10,6 @@ use glomer_checkers_core::verdict::Validity;
 use glomer_engine::faults::schedule::Schedule;
 use glomer_engine::internal::Workloads;
 use glomer_test::internal::case::forms::positive;
-use glomer_test::internal::case::rules::Role;
 use glomer_test::internal::case::{Case, ClockKind};
 use glomer_test::internal::inquiry::sameness::has_stored_failure;
 use glomer_test::internal::inquiry::shrink::parts;
@@ -157,10 +156,10 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
             .map_err(advise)?,
         args: case.args.clone(),
     };
-    // In a challenge, a dropped request may be the failure.
-    case.rules.requires_replies = stored
-        .as_ref()
-        .is_some_and(|stored| stored.case.rules.requires_replies);
+    // An earlier version stored what a challenge denies beside the settings.
+    if let Some(stored) = &stored {
+        case.deny.clone_from(&stored.case.deny);
+    }
     let output = Output {
         shrink_limit: args.limit,
         ..Output::new(PathBuf::new(), args.quiet)
@@ -185,7 +184,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
             run,
             ..
         } = inquiry.trial;
-        case.rules.role = Role::Replay;
+        case.rules.is_replay = true;
         inquiry = Inquiry::new(Trial::new(case, plan, run));
     }
     if job.is_interrupted() {
@@ -310,7 +309,7 @@ fn shrink(job: &Job<'_>, whole: &Report, dir: &Path) -> io::Result<Option<Blocks
             }
             job.store_smallest(Some(&mut found), dir)?;
             let has_result = found.is_ok() || !job.is_interrupted();
-            Ok(has_result.then(|| job.layout(whole, Some(&found), dir)))
+            Ok(has_result.then(|| job.layout(whole, Some(&found), &[], dir)))
         }
         Some(earlier) => Ok(Some(
             format!(

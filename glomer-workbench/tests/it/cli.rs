@@ -102,7 +102,7 @@ fn a_run_prints_its_results_and_stores_all_files() {
     let options = json!([["time-limit", "1 s"], ["rate", "20 per s"]]);
     assert_eq!(listed["options"], options);
 
-    for (file, version) in [("results.json", 1), ("run.json", 1), ("schedule.json", 16)] {
+    for (file, version) in [("results.json", 1), ("run.json", 1), ("schedule.json", 17)] {
         let kept = read(&dir.join(file));
         let begin: String = kept.split_whitespace().take(3).collect();
         assert_eq!(begin, format!("{{\"version\":{version},"), "{file}");
@@ -326,6 +326,7 @@ fn until_failure_stops_at_the_first_failing_run() {
             "50",
             "--json",
             "--probes=false",
+            "--availability=total",
         ],
     );
     assert_eq!(output.status.code(), Some(1));

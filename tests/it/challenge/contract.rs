@@ -99,10 +99,6 @@ const CONTRACT: &[Row] = &[
     ("an overwrite reaches other nodes", STORES, "replica-keeps-first", Caveat("'s second write to key "), "larger-wins"),
     ("a node without replication is still valid", STORES, "keeps-to-itself", Caveat("'s write to key "), "backwards"),
     ("a loss that a fault excuses hides no miss", PARTITIONED_STORES, "replica-keeps-first evicts", Caveat("'s second write to key "), "backwards"),
-
-    ("nodes serve writes without a fault", BROADCAST, "refuses-writes", Caveat("got an error without a fault"), "waits-for-leader"),
-    ("nodes serve reads without a fault", BROADCAST, "refuses-reads", Caveat("got an error without a fault"), "waits-for-leader"),
-    ("a conflict is no refusal", STORE, "refuses-writes", Caveat("got an error without a fault"), "conflicts"),
 ];
 
 /// Runs `glomer` with a variant of the node. Returns the exit code and the output.
@@ -193,16 +189,13 @@ fn failed_challenge(name: &str, variant: &str) -> Value {
 }
 
 #[test]
-fn a_challenge_has_the_caveat_about_refusals() {
-    let (code, text) = glomer(&Sandbox::new(GLOMER), "challenge 3a", "refuses-writes");
-    assert!(
-        code == Some(0) && text.contains("Challenge 3a is done, but "),
-        "{text}"
-    );
-    assert!(
-        text.ends_with("operations got an error without a fault.\n"),
-        "{text}"
-    );
+fn refused_requests_are_counted_and_no_caveat() {
+    let sandbox = Sandbox::new(GLOMER);
+    let (code, text) = glomer(&sandbox, "challenge 3a", "refuses-writes");
+    assert_eq!(code, Some(0), "{text}");
+    let results = sandbox.results();
+    assert!(results["findings"].is_null(), "{text}");
+    assert!(results["stats"]["fail-count"].as_u64() > Some(0), "{text}");
 }
 
 mod slow {

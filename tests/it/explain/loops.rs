@@ -230,7 +230,7 @@ fn partitioned_for(seconds: u64) -> Test {
 #[test]
 fn a_loop_is_named_under_faults() {
     let tests = partitioned_for(9).run_programs(|node| learner::program("never-creates", node));
-    let warnings = tests.warnings().concat();
+    let warnings = tests.refused().unwrap().results.warnings.concat();
     assert!(warnings.contains("n1 is in a loop"), "{warnings}");
 }
 

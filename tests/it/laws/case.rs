@@ -122,6 +122,7 @@ impl Case {
         if matches!(way, Way::Run | Way::Search | Way::Test) {
             case.draw_client_nodes();
             case.draw_spared_node();
+            case.draw_denied();
         }
         case
     }
@@ -216,6 +217,17 @@ impl Case {
             };
             self.set("spare", spared);
         }
+    }
+
+    /// Denies caveats that no correct node of the catalogue has, or all for a wrong one.
+    fn draw_denied(&mut self) {
+        let rng = &Rng::named(self.seed, &["deny"]);
+        let names = if self.is_wrong() {
+            "caveats late,stuck"
+        } else {
+            "refused-message logged-panic,unasked-node"
+        };
+        self.maybe(rng, 0.15, "deny", names);
     }
 
     /// Returns the nodes that serve clients.

@@ -168,6 +168,7 @@ fn with_option(test: Test, case: &Case, option: &str, value: &str) -> Test {
         "require-failover" if value == "true" => test.require_failover(),
         "tolerate-panics" if value == "true" => test.tolerate_panics(),
         "require-progress" | "require-failover" | "tolerate-panics" => test,
+        "deny" => test.deny(value),
         "probes" => test.probes(value == "true"),
         "init-timeout" => test.init_timeout(seconds()),
         "topology" => test.topology(topology(value)),

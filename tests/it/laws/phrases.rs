@@ -28,8 +28,9 @@ phrases! {
         from ["The first such failure at {} was the {}.", "`{}` of {} (operation {})"];
     CANNOT_DO_WITHOUT = "the cluster cannot do without ";
     NONE_SUCCEEDED = "no `{}` succeeded";
-    NEVER_BEGAN = "fault `{}` never began in the load phase";
-    NO_EFFECT = "fault `{}` had no effect";
+    NEVER_BEGAN = "fault `{}` never began in the load phase"
+        from ["the fault `{}` {}", "\"never began in the load phase\""];
+    NO_EFFECT = "fault `{}` had no effect" from ["the fault `{}` {}", "\"had no effect\""];
     NO_OPERATION = "clients performed no operation";
     NOT_REPRODUCIBLE = "may not reproduce its run";
     SECOND_RUN = "a second run with ";

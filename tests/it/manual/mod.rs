@@ -4,6 +4,7 @@ mod architecture;
 mod ci;
 mod dependencies;
 mod failure;
+mod findings;
 mod guides;
 mod lease;
 mod model;

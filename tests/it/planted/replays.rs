@@ -109,7 +109,8 @@ fn each_planted_bug_fails_its_schedule_for_its_own_reason() {
 #[test]
 fn the_correct_nodes_pass_these_schedules() {
     for (name, test) in bugs() {
-        let test = regression(name, test);
+        // Some schedules are older than the probes, and without these, their few operations show nothing.
+        let test = regression(name, test).probes(true);
         let seeds = (0..VARIANTS).chain([recorded_seed(name)]);
         let tests = test.seeds(seeds).run_programs(node(name, true));
         assert_eq!(tests.count(Validity::False), 0, "{name}: {tests}");

@@ -123,7 +123,7 @@ fn a_passing_search_warns_of_random_numbers_of_the_system() {
         "{text}"
     );
     assert!(text.contains("`thread_rng`"), "{text}");
-    let closing = "Valid, but seed 0 may not reproduce its run.";
+    let closing = "Valid, but seed 0 may not reproduce its run [unrepeatable].";
     assert!(text.contains(closing), "{text}");
 }
 

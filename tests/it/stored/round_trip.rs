@@ -40,7 +40,7 @@ fn each_stored_schedule_survives_the_round_trip() {
     for file in files {
         let mut schedule = Schedule::open(&file).unwrap();
         let json = schedule.to_json().unwrap();
-        assert!(json.starts_with("{\n  \"version\": 16,"), "{json}");
+        assert!(json.starts_with("{\n  \"version\": 17,"), "{json}");
         assert!(!json.contains("#glomer/"), "{json}");
 
         // The arguments of the nodes may have a secret.

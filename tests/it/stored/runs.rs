@@ -159,10 +159,10 @@ fn files_of_a_newer_version_are_refused() {
     let sandbox = unpack("version-1/runs");
     let schedule = Path::new(INVALID).join("schedule.json");
     let text = fs::read_to_string(sandbox.path("").join(&schedule)).unwrap();
-    let newer = text.replacen('{', "{\"version\": 17, \"new\": [],", 1);
+    let newer = text.replacen('{', "{\"version\": 18, \"new\": [],", 1);
     fs::write(sandbox.path("").join(&schedule), newer).unwrap();
     let expected = format!(
-        "{}: written by a newer version of Glomer, in version 17 of its format",
+        "{}: written by a newer version of Glomer, in version 18 of its format",
         schedule.display()
     );
     for command in [
@@ -216,13 +216,14 @@ fn a_schedule_of_version_6_can_be_replayed() {
     }
 }
 
-/// Version 7 of a schedule can kill a node inside a turn. This node then forgets a value before it acknowledges it.
+/// Version 7 of a schedule can kill a node inside a turn. This node then forgets its only value before it acknowledges
+/// it, which makes a run without probes inconclusive.
 #[test]
 fn a_schedule_of_version_7_can_be_replayed() {
     let sandbox = unpack("version-1/runs");
     let text = fs::read_to_string(stored("").join("../version-7/schedule.json")).unwrap();
     let after_turn = text.replace(":after-steps 1", ":after-steps 30");
-    for (schedule, expected) in [(text, 0), (after_turn, 1)] {
+    for (schedule, expected) in [(text, 2), (after_turn, 1)] {
         sandbox.write("replay.json", schedule);
         let (code, text) = sandbox.glomer(
             "test --schedule replay.json --no-shrink --bin planted -- broadcast-does-not-retry",
@@ -237,7 +238,7 @@ fn a_schedule_of_version_8_can_be_replayed() {
     let sandbox = unpack("version-1/runs");
     let text = fs::read_to_string(stored("").join("../version-8/schedule.json")).unwrap();
     let after_turn = text.replace(":send", ":receive");
-    for (schedule, expected) in [(text, 0), (after_turn, 1)] {
+    for (schedule, expected) in [(text, 2), (after_turn, 1)] {
         sandbox.write("replay.json", schedule);
         let (code, text) = sandbox.glomer(
             "test --schedule replay.json --no-shrink --bin planted -- broadcast-does-not-retry",
@@ -252,7 +253,7 @@ fn a_schedule_of_version_9_can_be_replayed() {
     let sandbox = unpack("version-1/runs");
     let text = fs::read_to_string(stored("").join("../version-9/schedule.json")).unwrap();
     let in_turn = text.replace(":never", r#"[:send \"learn\"]"#);
-    for (schedule, expected) in [(text, 1), (in_turn, 0)] {
+    for (schedule, expected) in [(text, 1), (in_turn, 2)] {
         sandbox.write("replay.json", schedule);
         let (code, text) = sandbox.glomer(
             "test --schedule replay.json --no-shrink --bin planted -- broadcast-does-not-retry",

@@ -12,7 +12,7 @@ fn error_13_is_quoted_even_under_a_fault_but_a_refusal_is_not() {
     let options: &str = "-w pn-counter --node-count 1 --time-limit 3 --rate 20";
     let paused: String = format!("{options} --nemesis pause --nemesis-interval 0.2");
     let late: String = mistake.replace("< 0", r#"< 0 and body["msg_id"] > 10"#);
-    assert_ends(&late, &paused, 0, "got error 13 (crash).");
+    assert_ends(&late, &paused, 0, "got error 13 (crash) [crash-reply].");
     assert_ends(mistake, options, 0, "it ended with crash: oops");
     assert_ends(
         &late.replace("13", "11"),
@@ -39,7 +39,12 @@ fn a_node_may_refuse_requests_while_another_one_serves() {
     let follower = r#"if me != "n0": reply.update(type="error", code=11)"#;
     let options = "-w unique-ids --node-count 3 --time-limit 3";
     let mistake = format!("reply['id'] = total = total + 1\n        {follower}");
-    assert_ends(&mistake, options, 0, "Valid, but n1 and n2 are stuck.");
+    assert_ends(
+        &mistake,
+        options,
+        0,
+        "Valid, but n1 and n2 are stuck [stuck].",
+    );
     assert_ends(
         &mistake,
         &format!("{options} --require-progress"),

@@ -29,13 +29,13 @@ fn a_silent_node_is_invalid_unless_the_user_wants_maelstroms_verdict() {
         mute,
         &format!("{options} --require-progress false"),
         0,
-        "Valid, but n2 is stuck.",
+        "Valid, but n2 is stuck [stuck].",
     );
     assert_ends(
         mute,
         &format!("{options} --probes false"),
         0,
-        "timed out without a fault",
+        "[unanswered-at-start].",
     );
 }
 
@@ -53,7 +53,7 @@ fn a_cluster_in_which_no_node_serves_is_invalid() {
     let mistake = r#"reply.update({"id": [message["src"], body["msg_id"]]} if body["msg_id"] < 4 else {"type": "error", "code": 11})"#;
     let wipes =
         "-w unique-ids --node-count 2 --time-limit 30 --nemesis wipe --nemesis-interval 1000";
-    assert_ends(mistake, wipes, 0, "Valid, but n0 and n1 are stuck.");
+    assert_ends(mistake, wipes, 0, "Valid, but n0 and n1 are stuck [stuck].");
 }
 
 #[test]

@@ -3,6 +3,7 @@
 mod caveats;
 mod error_fields;
 mod exit_codes;
+mod names;
 mod probes;
 mod shortcuts;
 mod table;

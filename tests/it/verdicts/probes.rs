@@ -59,7 +59,7 @@ fn assert_stuck(cases: &[(&str, &str, &str)]) {
             bin("solution"),
             &workload.replace('-', "_"),
         ];
-        let valid = format!("Valid, but {caveat}");
+        let valid = format!("Valid, but {}", caveat.trim_end_matches('.'));
         if flaw.ends_with("never") {
             check(&command, &program, 1, &format!("Why: {caveat}"));
             check(
@@ -247,20 +247,19 @@ fn a_function_that_also_fails_its_probes_is_invalid_beside_a_stuck_node() {
 }
 
 #[test]
-fn a_stall_that_ends_is_a_caveat_and_the_node_is_still_read() {
-    let caveat: &str = "Valid, but 1 operation timed out without a fault.";
+fn a_stall_that_ends_is_valid_and_the_node_is_still_read() {
     let command: &str = "test --node-count 1 --concurrency 1 --time-limit 10 -w";
     check(
         &format!("{command} unique-ids --nemesis skew"),
         &[bin("unsteady"), "stalls-once"],
         0,
-        caveat,
+        GOOD,
     );
     let (_, text) = check(
         &format!("{command} broadcast"),
         &[bin("unsteady"), "stalls-once"],
         0,
-        caveat,
+        GOOD,
     );
     assert!(text.contains("The real Maelstrom stops reading"), "{text}");
 }
@@ -284,12 +283,7 @@ fn an_option_sets_the_timeout_of_init() {
 #[test]
 fn a_node_that_works_off_a_backlog_is_not_stuck() {
     let command: &str = "test -w broadcast --node-count 1 --concurrency 30 --time-limit 10 --rate 50 --require-progress";
-    check(
-        command,
-        &[bin("unsteady"), "queues"],
-        0,
-        " timed out without a fault.",
-    );
+    check(command, &[bin("unsteady"), "queues"], 0, GOOD);
 }
 
 #[test]
@@ -321,7 +315,7 @@ fn the_commits_of_other_nodes_do_not_hide_a_forgotten_one() {
     check(
         command,
         &[bin("unsteady"), "forgets-at-n1"],
-        0,
+        2,
         "n1 never returned the committed offset 1 ",
     );
 }

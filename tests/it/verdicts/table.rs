@@ -243,10 +243,11 @@ fn a_valid_search_ends_with_its_evidence_and_its_caveat() {
 fn a_search_without_a_limit_ends_if_a_function_never_succeeds() {
     let options =
         "test -w broadcast --node-count 1 --time-limit 2 --clock virtual --until-failure --seed 0";
-    for (more, part) in [
-        ("", "n0 keeps answering `read` with error 14"),
+    for (more, expected, part) in [
+        ("", 1, "n0 keeps answering `read` with error 14"),
         (
             " --probes false",
+            2,
             "The search fails because no `read` succeeded in any of the 3",
         ),
     ] {
@@ -255,7 +256,7 @@ fn a_search_without_a_limit_ends_if_a_function_never_succeeds() {
             &format!("{options}{more}"),
             "fails all reads",
         );
-        assert_eq!(code, Some(1), "{text}");
+        assert_eq!(code, Some(expected), "{text}");
         assert_has(&text, &[part]);
     }
 }
@@ -303,7 +304,7 @@ fn no_option_that_adds_a_fault_or_a_check_is_silent_without_an_effect() {
     let others = [
         (
             "--nemesis wipe",
-            "\nValid, but the fault `wipe` had no effect.",
+            "\nValid, but the fault `wipe` had no effect [idle-fault].",
         ),
         (
             "--nemesis-interval 1",
@@ -510,26 +511,21 @@ fn a_challenge_is_not_done_with_dead_nodes() {
 }
 
 #[test]
-fn only_a_smallest_run_may_show_too_little() {
+fn a_replay_that_shows_too_little_rests_on_its_probes() {
     let sandbox = Sandbox::new(GLOMER);
-    let short =
-        "test -w broadcast --node-count 1 --time-limit 5 --rate 10 --clock virtual --seed 1";
-    let (code, text) = glomer(&sandbox, &format!("{short} --store old"), "loses a value");
-    assert_eq!(code, Some(1), "{text}");
-    let one = r#"{"workload": "lin-kv", "seed": 1, "nodes": ["n0"], "concurrency": 2, "time-limit": 1.0,
-        "operations": [{"thread": 0, "at": 0.1, "f": "read", "value": "[0 nil]"}], "faults": []}"#;
+    let one = r#"{"version": 17, "workload": "broadcast", "seed": 1, "nodes": ["n0"], "concurrency": 1,
+        "time-limit": 1.0, "operations": [], "faults": []}"#;
     sandbox.write("one.json", one);
-    let replay = |options: &str| {
-        let options = format!("test --clock virtual --schedule {options}");
-        glomer(&sandbox, &options, "refuses all requests")
-    };
-    let (code, text) = replay("one.json -w lin-kv");
-    assert_eq!(code, Some(1), "{text}");
-    let (code, text) = replay("one.json -w lin-kv --probes false");
-    assert_eq!(code, Some(0), "{text}");
-    assert_has(&text, &["\nValid, but no `read` succeeded.\n"]);
-    let (code, text) = replay("old/latest/schedule.json -w broadcast --probes false");
-    assert_eq!(code, Some(2), "{text}");
+    for (node, probes, expected) in [
+        ("is correct", true, 0),
+        ("is correct", false, 2),
+        ("refuses all requests", true, 1),
+        ("refuses all requests", false, 2),
+    ] {
+        let options = format!("test --clock virtual --schedule one.json --probes {probes}");
+        let (code, text) = glomer(&sandbox, &options, node);
+        assert_eq!(code, Some(expected), "{node}, {probes}: {text}");
+    }
 }
 
 #[test]

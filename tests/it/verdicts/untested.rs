@@ -149,7 +149,10 @@ fn a_schedule_that_does_nothing_is_a_caveat_in_one_replay_and_unknown_in_all_var
     ] {
         let (code, text) = replay(effects.clone(), more.clone(), "");
         assert_eq!(code, Some(0), "{text}");
-        assert!(text.contains(&format!("Valid, but {absence}.")), "{text}");
+        assert!(
+            text.contains(&format!("Valid, but {absence} [idle-schedule].")),
+            "{text}"
+        );
         let (code, text) = replay(effects, more, "--runs 3");
         assert_eq!(code, Some(2), "{text}");
         assert!(text.contains(&format!("n all 3 runs, {absence}")), "{text}");

@@ -4,6 +4,7 @@ use super::CounterOp;
 use super::sums::Read;
 use crate::checker::{Effect, Model, linearizable};
 use crate::history::typed::{Operation, TypedHistory};
+use crate::verdict::name::Name;
 use crate::verdict::{Reason, Validity, Verdict};
 
 const ADVICE: &str = "No single read is known to be impossible. Use fewer clients or timeouts, or add only 1. If the counter may lag, mark its last reads with `:final? true`.";
@@ -48,7 +49,7 @@ fn decrease(reads: &[Read]) -> Option<Reason> {
     for read in reads {
         let earlier = &greatest[..greatest.partition_point(|other| other.end < read.start)];
         if let Some(earlier) = earlier.last().filter(|earlier| earlier.sum > read.sum) {
-            let reason = Reason::new(format!(
+            let reason = Name::StaleRead.reason(format!(
                 "the counter went back from {} to {}",
                 earlier.sum, read.sum
             ));

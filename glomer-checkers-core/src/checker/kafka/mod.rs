@@ -54,7 +54,8 @@ use rustc_hash::FxHashMap;
 use crate::edn::Edn;
 use crate::history::OpType;
 use crate::history::typed::{Operation, TypedHistory};
-use crate::verdict::{Lack, Reason, Validity, Verdict};
+use crate::verdict::name::Name;
+use crate::verdict::{Lack, Validity, Verdict};
 use crate::words;
 
 use facts::Facts;
@@ -154,7 +155,7 @@ fn missing_results(events: &[Event<'_>]) -> Option<String> {
 
 fn unconfirmed(messages: usize) -> Verdict {
     let messages = words::counted(messages, "acknowledged message");
-    let reason = Reason::new("the history lacks the results of polls")
+    let reason = Name::Unreadable.reason("the history lacks the results of polls")
         .because(format!("Only these polls can show whether clients got {messages}."), [])
         .because("Maelstrom writes its final polls' results only to history.txt: put that file beside history.edn.", []);
     Verdict::new(Validity::Unknown).because(reason)

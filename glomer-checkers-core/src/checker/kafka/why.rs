@@ -7,6 +7,7 @@ use rustc_hash::FxHashMap;
 use crate::edn::Edn;
 use crate::history::{Excerpt, OpType};
 use crate::verdict::Reason;
+use crate::verdict::name::Name;
 use crate::verdict::phrase::{Form, Part, Phrase, aside, phrase};
 use crate::words::entry_index;
 
@@ -15,25 +16,25 @@ use super::{ALLOWED, EMPTY, UNCOMMITTED, UNDELIVERED, UNSEEN};
 use crate::verdict::internal::ReasonExt;
 
 /// The types of errors, the most important first.
-const ORDER: [&str; 18] = [
-    "lost-write",
-    "unwritten-read",
-    "G1a",
-    "precommitted-read",
-    "inconsistent-offsets",
-    "duplicate",
-    "int-nonmonotonic-poll",
-    "nonmonotonic-poll",
-    "int-poll-skip",
-    "poll-skip",
-    "int-nonmonotonic-send",
-    "nonmonotonic-send",
-    "G1c",
-    "G1c-realtime",
-    UNSEEN,
-    UNDELIVERED,
-    UNCOMMITTED,
-    EMPTY,
+const ORDER: [(&str, Name); 18] = [
+    ("lost-write", Name::LostValue),
+    ("unwritten-read", Name::UnwrittenValue),
+    ("G1a", Name::AbortedRead),
+    ("precommitted-read", Name::InternalRead),
+    ("inconsistent-offsets", Name::InconsistentOffsets),
+    ("duplicate", Name::Duplicate),
+    ("int-nonmonotonic-poll", Name::Reordered),
+    ("nonmonotonic-poll", Name::Reordered),
+    ("int-poll-skip", Name::SkippedMessage),
+    ("poll-skip", Name::SkippedMessage),
+    ("int-nonmonotonic-send", Name::Reordered),
+    ("nonmonotonic-send", Name::Reordered),
+    ("G1c", Name::CircularFlow),
+    ("G1c-realtime", Name::CircularFlow),
+    (UNSEEN, Name::LostValue),
+    (UNDELIVERED, Name::LostValue),
+    (UNCOMMITTED, Name::UncommittedOffset),
+    (EMPTY, Name::Inconclusive),
 ];
 /// The errors between two consecutive polls or sends of a key.
 const GAPS: [(&str, Side, Jump); 6] = [
@@ -89,18 +90,20 @@ pub(super) fn reasons(
         types.all(|kind| beyond_jepsen.contains(kind) || ALLOWED.contains(kind));
     // A message that a node never delivers explains why its clients skip it.
     let mut order = ORDER;
-    order.sort_by_key(|kind| is_gap(kind) && beyond_jepsen.contains(kind));
+    order.sort_by_key(|(kind, _)| is_gap(kind) && beyond_jepsen.contains(kind));
     let kinds = order
         .iter()
-        .filter(|kind| has_order || !is_gap(kind) && **kind != UNDELIVERED)
-        .filter_map(|kind| Some((*kind, errors.get(kind)?)));
-    let reasons = kinds.filter_map(|(kind, found)| match kind {
+        .filter(|(kind, _)| has_order || !is_gap(kind) && *kind != UNDELIVERED)
+        .filter_map(|&(kind, name)| Some((kind, name, errors.get(kind)?)));
+    let reasons = kinds.filter_map(|(kind, name, found)| match kind {
         UNSEEN => words.unseen(found),
         // A history with an error does show something.
         EMPTY => (errors
             .keys()
             .all(|kind| *kind == EMPTY || ALLOWED.contains(kind)))
-        .then(|| Reason::new("no operation depends on another (empty-transaction-graph)")),
+        .then(|| {
+            Name::Inconclusive.reason("no operation depends on another (empty-transaction-graph)")
+        }),
         _ => {
             let count = found.get("count").and_then(Edn::as_int).unwrap_or(1);
             let cases = found.get("errs")?.as_seq()?;
@@ -110,7 +113,9 @@ pub(super) fn reasons(
             } else {
                 cases.first()
             };
-            let reason = words.reason(kind, case?)?.resting_on(case?.get("key"));
+            let reason = words
+                .reason(kind, name, case?)?
+                .resting_on(case?.get("key"));
             Some(reason.and_others(usize::try_from(count - 1).unwrap_or(0), "case"))
         }
     });
@@ -132,11 +137,11 @@ struct Words<'a> {
 }
 
 impl Words<'_> {
-    fn reason(&self, kind: &str, case: &Edn) -> Option<Reason> {
+    fn reason(&self, kind: &str, name: Name, case: &Edn) -> Option<Reason> {
         let shown = |key: &str| Excerpt(case.get(key).unwrap_or(&Edn::Nil)).to_string();
         let message = || format!("message {} of key {}", shown("value"), shown("key"));
         let event = |key: &str| self.event(case.get(key));
-        let new = |headline: String| Reason::new(format!("{headline} ({kind})"));
+        let new = |headline: String| name.reason(format!("{headline} ({kind})"));
         Some(match kind {
             "lost-write" => {
                 let reason = new(format!("{} is lost", message()));
@@ -226,7 +231,7 @@ impl Words<'_> {
                 new("transactions depend on each other in a cycle".to_owned()),
                 case,
             )?,
-            _ => self.gap(kind, case)?,
+            _ => self.gap(kind, name, case)?,
         })
     }
 
@@ -310,7 +315,7 @@ impl Words<'_> {
     }
 
     /// Describes two consecutive polls or sends of a key.
-    fn gap(&self, kind: &str, case: &Edn) -> Option<Reason> {
+    fn gap(&self, kind: &str, name: Name, case: &Edn) -> Option<Reason> {
         let (side, jump) = gap_of(kind)?;
         let polls = side == Side::Polls;
         let (did, done) = if polls {
@@ -333,7 +338,7 @@ impl Words<'_> {
             };
             for_key(by_key, self.names, case).map(|(_, messages)| messages.clone())
         };
-        let mut reason = Reason::new(headline);
+        let mut reason = name.reason(headline);
         if let Some(event) = self.event(case.get("op")) {
             let values: Vec<&Edn> = case.get("values")?.as_seq()?.iter().collect();
             let messages = side(event)?;
@@ -457,8 +462,9 @@ impl Words<'_> {
     /// Lists the messages that no poll returned, by key.
     fn unseen(&self, found: &Edn) -> Option<Reason> {
         let by_key = found.get("messages")?.as_map()?;
-        let reason =
-            Reason::new("acknowledged messages were never polled (unseen)").of_convergence();
+        let reason = Name::LostValue
+            .reason("acknowledged messages were never polled (unseen)")
+            .of_convergence();
         Some(
             by_key
                 .iter()

@@ -11,6 +11,7 @@ use std::fmt::Debug;
 use crate::checker::grouped::grouped;
 use crate::edn::Edn;
 use crate::history::typed::{Operation, Outcome, TypedHistory};
+use crate::verdict::name::Name;
 use crate::verdict::phrase::{Form, Part, phrase};
 use crate::verdict::{Reason, Validity, Verdict, merge_validity};
 
@@ -272,7 +273,7 @@ impl<M: Model> Searched<'_, M> {
                 let shown = self.model.shown(operation);
                 let words = self.model.words(&operation.op, shown);
                 let index = operation.invoked.index;
-                let reason = Reason::new(format!("too many orders to try at {words}"));
+                let reason = Name::GaveUp.reason(format!("too many orders to try at {words}"));
                 Some(reason.says(phrase!(
                     "Up to {}, the search exceeds {} configurations at once, or {} steps.",
                     Part::Operation(index, Form::Within),

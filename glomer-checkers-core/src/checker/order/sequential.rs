@@ -26,8 +26,9 @@ use std::rc::Rc;
 use rustc_hash::{FxHashMap, FxHashSet, FxHasher};
 
 use crate::history::typed::{Operation, Outcome, TypedHistory};
+use crate::verdict::name::Name;
 use crate::verdict::phrase::{Phrase, aside, phrase};
-use crate::verdict::{Reason, Validity, Verdict};
+use crate::verdict::{Validity, Verdict};
 
 use super::{Effect, Model, Operations};
 
@@ -122,13 +123,14 @@ pub fn sequentially_consistent<M: Model>(
     match validity {
         Validity::True => verdict,
         Validity::Unknown => {
-            let reason = Reason::new("too many orders to try");
+            let reason = Name::GaveUp.reason("too many orders to try");
             let text = format!("The search reached its limit of {} MiB.", MAX_BYTES >> 20);
             let remedy = "Check a shorter history, or one with fewer clients or fewer timeouts.";
             verdict.because(reason.because(text, indices).because(remedy, []))
         }
         Validity::False => {
-            let reason = Reason::new("no order of all operations keeps the order of each process");
+            let reason =
+                Name::NoOrder.reason("no order of all operations keeps the order of each process");
             let text = phrase!(
                 "At the furthest position that any order reaches, none of these can be next: {}.",
                 Phrase::join(heads, "; ", "; ")

@@ -3,6 +3,7 @@
 use crate::history::typed::{Moment, Operation, TypedHistory};
 use crate::verdict::Reason;
 use crate::verdict::internal::{Prominence, ReasonExt};
+use crate::verdict::name::Name;
 use crate::verdict::phrase::{aside, phrase};
 
 use super::Model;
@@ -57,7 +58,9 @@ where
     };
     let headline =
         plain.unwrap_or_else(|| format!("no order of operations explains {}", words(stuck)));
-    let reason = Reason::new(headline).of_kind("no order of operations explains an operation");
+    let reason = Name::NoOrder
+        .reason(headline)
+        .of_kind("no order of operations explains an operation");
     let reason = match room {
         Room::Until { returned, made_by } => {
             let reason = reason

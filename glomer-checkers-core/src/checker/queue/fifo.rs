@@ -14,6 +14,7 @@ use super::{QueueOp, says_empty};
 use crate::edn::Edn;
 use crate::history::Excerpt;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
+use crate::verdict::name::Name;
 use crate::verdict::phrase::{Phrase, aside, phrase};
 use crate::verdict::{Reason, Validity, Verdict};
 use crate::words::{counted, not_proved};
@@ -232,7 +233,8 @@ impl Queue {
                 now = time(stay.dequeue_start);
                 present.push((since, stay));
             }
-            let mut reason = Reason::new("the queue seemed empty while it had an element")
+            let mut reason = Name::StaleRead
+                .reason("the queue seemed empty while it had an element")
                 .says(phrase!("A client found it empty {}.", emptying.end));
             for (since, stay) in present.iter().take(MAX_NAMED) {
                 reason = reason.says(phrase!(
@@ -292,7 +294,8 @@ fn overtaking(stays: &[Stay<'_>]) -> Option<Reason> {
 }
 
 fn overtook(newer: &str, newer_start: Event, older: &str, older_end: Event) -> Reason {
-    Reason::new(format!("{newer} overtook {older}"))
+    Name::Reordered
+        .reason(format!("{newer} overtook {older}"))
         .of_kind("an element overtook another")
         .says(phrase!(
             "The enqueue of {} ended {}, before that of {} began {}.",

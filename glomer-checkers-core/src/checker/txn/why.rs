@@ -5,6 +5,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use crate::edn::Edn;
 use crate::history::{Excerpt, OpType};
 use crate::verdict::Reason;
+use crate::verdict::name::Name;
 use crate::verdict::phrase::{Part, Phrase, aside, phrase};
 use crate::words::{capital, counted, shortened};
 
@@ -15,26 +16,26 @@ use super::txn_history::TxnHistory;
 use crate::verdict::internal::{ReasonExt, Subject};
 
 /// The anomalies, the most important first. Cycles come last, the most informative ones first.
-const ORDER: [&str; 19] = [
-    "unrequested-result",
-    "altered-result",
-    "unwritten-read",
-    "duplicate-elements",
-    "incompatible-order",
-    "cyclic-versions",
-    "internal",
-    "future-read",
-    "G1a",
-    "dirty-update",
-    "G1b",
-    "lost-update",
-    "stale-read",
-    "G0",
-    "G1c",
-    "G-single",
-    "G-nonadjacent",
-    "G2",
-    "cycle",
+const ORDER: [(&str, Name); 19] = [
+    ("unrequested-result", Name::WrongResult),
+    ("altered-result", Name::WrongResult),
+    ("unwritten-read", Name::UnwrittenValue),
+    ("duplicate-elements", Name::Duplicate),
+    ("incompatible-order", Name::IncompatibleOrder),
+    ("cyclic-versions", Name::IncompatibleOrder),
+    ("internal", Name::InternalRead),
+    ("future-read", Name::InternalRead),
+    ("G1a", Name::AbortedRead),
+    ("dirty-update", Name::AbortedRead),
+    ("G1b", Name::IntermediateRead),
+    ("lost-update", Name::LostUpdate),
+    ("stale-read", Name::StaleRead),
+    ("G0", Name::DirtyWrite),
+    ("G1c", Name::CircularFlow),
+    ("G-single", Name::ReadSkew),
+    ("G-nonadjacent", Name::LongFork),
+    ("G2", Name::WriteSkew),
+    ("cycle", Name::NoOrder),
 ];
 /// The maximum number of transactions that one sentence introduces.
 const TRANSACTIONS: usize = 6;
@@ -136,7 +137,7 @@ pub(super) struct Dependency {
 
 /// Returns the position of an anomaly in the order of importance.
 pub(super) fn rank(kind: &str) -> (usize, usize) {
-    let index = ORDER.iter().position(|name| kind.starts_with(name));
+    let index = ORDER.iter().position(|(stem, _)| kind.starts_with(stem));
     (index.unwrap_or(ORDER.len()), kind.len())
 }
 
@@ -147,7 +148,10 @@ pub(super) fn reason(case: &Case, txns: &TxnHistory<'_>, who: &dyn Fn(u64) -> Ph
         Some(meaning) => format!("{}: {meaning}", case.kind),
         None => case.kind.clone(),
     };
-    let mut reason = Reason::new(headline).with_headline_as_kind().whole();
+    let name = ORDER
+        .get(rank(&case.kind).0)
+        .map_or(Name::NoOrder, |(_, name)| *name);
+    let mut reason = name.reason(headline).with_headline_as_kind().whole();
     if let Evidence::Cycle(steps) = &case.what
         && let Some(loss) = steps.iter().find_map(|step| names.lost_append(step))
     {

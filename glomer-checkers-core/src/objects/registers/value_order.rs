@@ -13,6 +13,7 @@ use crate::checker::graph::Edges;
 use crate::edn::Edn;
 use crate::history::Excerpt;
 use crate::verdict::Reason;
+use crate::verdict::name::Name;
 use crate::verdict::phrase::{Phrase, aside, phrase};
 
 /// The node of the initial value. That of another value is one more than the position of its write.
@@ -61,7 +62,7 @@ pub(super) fn refute(
                 None => {
                     let headline = format!("no operation wrote {}", Excerpt(value));
                     let text = phrase!("No order explains {}.", cite(operation));
-                    return Some(Reason::new(headline).says(text));
+                    return Some(Name::UnwrittenValue.reason(headline).says(text));
                 }
             };
             let Some((before, earlier)) = latest.insert(operation.process, (node, operation))
@@ -91,7 +92,7 @@ pub(super) fn refute(
         let steps = nodes.iter().zip(nodes.iter().cycle().skip(1));
         cycle.extend(steps.map(|(from, to)| evidence[&(*from, *to)]));
     }
-    let reason = Reason::new("no order of all operations keeps the order of each process");
+    let reason = Name::NoOrder.reason("no order of all operations keeps the order of each process");
     let reason = reason.because("The register has each of these values only once.", []);
     let runs = cycle.chunk_by(|[_, one], [next, _]| one.invoked == next.invoked);
     Some(runs.fold(reason, |reason, run| {

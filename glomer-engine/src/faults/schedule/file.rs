@@ -20,7 +20,7 @@ use super::{FinalCrash, Modes, Planned, PlannedFault, RunSize, Schedule, TestChe
 use crate::faults::limits::MAX_FILE_BYTES;
 use crate::version;
 
-const VERSION: u64 = 16;
+const VERSION: u64 = 17;
 
 /// The oldest version that differs from the newest only by the keys that it lacks.
 const OLDEST_ALIKE: u64 = 13;

@@ -1,6 +1,7 @@
 //! Begins the draft of a finding with its claim and its evidence.
 
 use glomer_checkers_core::history::OpType;
+use glomer_checkers_core::internal::ReasonExt;
 use glomer_engine::internal::SettingExt;
 
 use super::{incident, stuck};
@@ -17,17 +18,14 @@ pub(in crate::explanation) fn draft<'a>(
 ) -> Draft<'a> {
     let Index { run, plan, .. } = *index;
     let first = || finding.first_symptom().expect("a node is stuck");
-    match finding {
+    let mut draft = match finding {
         Finding::EarlyEnd { problem, panic, .. } => incident::problem(run, problem, panic.as_ref()),
         Finding::NodeErrors { .. } => Draft::new(errors::errors_reason(&run.node_errors.causes))
             .with_evidence(incident::first_report(run)),
         Finding::Panicked(first) => Draft::new(errors::panics_reason(first, &run.stderr.panics)),
-        Finding::Stuck {
-            symptoms,
-            is_excused,
-        } => Draft::new(claims::stuck(first(), symptoms, is_caveat))
+        Finding::Stuck { symptoms, .. } => Draft::new(claims::stuck(first(), symptoms, is_caveat))
             .with_evidence(stuck::evidence(first(), symptoms, index))
-            .with_evidence((!is_excused).then(|| stuck::states(first(), index))),
+            .with_evidence((!is_caveat).then(|| stuck::states(first(), index))),
         Finding::NoFailover { failover, symptoms } => {
             Draft::new(claims::no_failover(&failover.node, first(), symptoms))
                 .with_evidence([Evidence::CutOff(failover)])
@@ -35,8 +33,10 @@ pub(in crate::explanation) fn draft<'a>(
                 .with_evidence(stuck::after_failover(failover, first(), index))
                 .with_evidence([stuck::states(first(), index)])
         }
-        Finding::MissedReplication(symptom) => Draft::new(claims::missed_replication(symptom))
-            .with_evidence(stuck::evidence(symptom, &[], index)),
+        Finding::NotReplicated(_, symptom) if !is_caveat => Draft::new(claims::not_replicated(
+            symptom,
+        ))
+        .with_evidence(stuck::evidence(symptom, &[], index)),
         Finding::Rejected {
             kind: Kind::TooFewSucceeded,
             ..
@@ -49,18 +49,20 @@ pub(in crate::explanation) fn draft<'a>(
             let states = Evidence::States(check.states.clone(), plan.setting.nodes.len());
             Draft::new(errors::assertion_reason(&check.message, &origin)).with_evidence([states])
         }
-        Finding::Unanswered { count, first } | Finding::Dropped { count, first } => {
+        Finding::Unanswered { count, first, .. } => {
             Draft::new(claims::unanswered(*count, first, &run.history))
         }
-        Finding::NotReplicated(node) => {
-            Draft::new(claims::not_replicated(node, &run.epilogue.history))
+        Finding::NotReplicated(node, _) | Finding::ProbeMiss(node) => {
+            Draft::new(claims::allowed_miss(node, &run.epilogue.history))
         }
         Finding::Unusable(requests) => Draft::new(claims::unusable(requests, &run.history)),
         Finding::RefusedMessage(error) => {
             Draft::new(claims::refused_message(&run.unhandled[*error]))
         }
         _ => Draft::new(claims::claim(finding, plan)),
-    }
+    };
+    draft.reason = draft.reason.named(finding.name());
+    draft
 }
 
 /// Returns the first operation that failed. An error that may be the right answer counts only if there is no other.

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use glomer_checkers_core::history::{History, OpType};
-use glomer_checkers_core::internal::{Cast, capital};
+use glomer_checkers_core::internal::{Cast, Name, capital};
 use glomer_checkers_core::verdict::Reason;
 use glomer_engine::internal::Answer;
 use glomer_engine::internal::drivers::run::Run;
@@ -19,7 +19,9 @@ pub(super) fn missing(run: &Run, is_unavailable: bool) -> Vec<Reason> {
     let reasons = of_failures.map(|reply| {
         let headline = format!("clients got no reply to `{}`", reply.request);
         let text = format!("{} (operation {}).", reply.text, reply.operation);
-        Reason::new(headline).because(text, [reply.operation])
+        Name::MissingReply
+            .reason(headline)
+            .because(text, [reply.operation])
     });
     reasons.collect()
 }
@@ -41,7 +43,9 @@ pub(super) fn malformed(history: &History, cast: &Cast, is_unavailable: bool) ->
                 invoked.f
             );
             let text = format!("{} (operation {index}).", capital(problem));
-            let reason = Reason::new(headline).of_kind("a client got a malformed reply");
+            let reason = Name::MalformedReply
+                .reason(headline)
+                .of_kind("a client got a malformed reply");
             reasons.push(reason.because(text, [index]));
         }
     }

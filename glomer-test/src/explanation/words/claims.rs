@@ -1,7 +1,7 @@
 //! The claim of a finding: its headline, and the lines that need no selection.
 
 use glomer_checkers_core::history::History;
-use glomer_checkers_core::internal::{counted, error_in_words, listed};
+use glomer_checkers_core::internal::{Name, counted, error_in_words, listed};
 use glomer_checkers_core::verdict::Reason;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::unhandled::ErrorEvent;
@@ -10,7 +10,7 @@ use glomer_engine::internal::engine::impact::OutsideFile;
 use glomer_runtime::Error;
 
 use crate::checks::dirty_writes::FinalWrite;
-use crate::checks::finding::{Finding, NO_FAILOVER, Requests};
+use crate::checks::finding::{Finding, Requests};
 use crate::checks::{FailedCheck, Scope, Symptom};
 use crate::explanation::text::seconds;
 
@@ -19,13 +19,14 @@ const NAMED: usize = 5;
 
 const KEEP_DATA_INSIDE: &str = "Keep data in the folder in which the node starts, and a cache in TMPDIR. Do not `cd` in a wrapper.";
 
-/// Returns the claim of a finding that has all its data. Any other one gets only its name.
+/// Returns the claim of a finding that has all its data. Any other one gets only its label.
 pub(crate) fn claim(finding: &Finding, plan: &Plan) -> Reason {
     match finding {
         Finding::Rejected { reason, .. } => Reason::clone(reason),
         Finding::FailedCheck(check) | Finding::MissedTarget(check) => failed_check(check),
         Finding::IdleInvariant(why) | Finding::UnreadableState(why) => {
-            Reason::new(finding.name()).because(format!("{}.", why.trim_end_matches('.')), [])
+            Reason::new("an invariant checked no state")
+                .because(format!("{}.", why.trim_end_matches('.')), [])
         }
         Finding::NoOperation => {
             Reason::new("clients performed no operation, so the run is inconclusive")
@@ -35,18 +36,12 @@ pub(crate) fn claim(finding: &Finding, plan: &Plan) -> Reason {
         Finding::InheritedData(file) => inherited_data(file),
         Finding::Late(value) => late(value),
         Finding::DirtyWrites(writes) => dirty_writes(writes),
-        Finding::TimedOut { requests, .. } => failed(requests, "timed out without a fault"),
-        Finding::Refused { requests, .. } => {
-            failed_with_error(requests, "got an error without a fault")
+        Finding::Unfinished(requests) => failed(requests, "never finished"),
+        Finding::Endless { requests, .. } => {
+            failed(requests, "never finished, even on a healed network")
         }
-        Finding::Unfinished(requests) => failed_with_error(requests, "never finished"),
-        Finding::Endless(requests) => {
-            failed_with_error(requests, "never finished, even on a healed network")
-        }
-        Finding::CrashReplies(requests) => failed_with_error(requests, "got error 13 (crash)"),
-        Finding::Unsupported(requests) => {
-            failed_with_error(requests, "failed as malformed or not supported")
-        }
+        Finding::CrashReplies(requests) => failed(requests, "got error 13 (crash)"),
+        Finding::Unsupported(requests) => failed(requests, "failed as malformed or not supported"),
         Finding::Unasked(unasked) => {
             let nodes = plan.setting.client_nodes().len();
             let reason = Reason::new(match unasked.len() {
@@ -65,12 +60,13 @@ pub(crate) fn claim(finding: &Finding, plan: &Plan) -> Reason {
             )
         }
         Finding::UnusedOption(name) => Reason::new(format!("no node offered the option `{name}`")),
-        Finding::Reported { what, remedy } => {
-            remedy.iter().fold(Reason::new(what), |reason, remedy| {
-                reason.because(remedy, [])
-            })
+        Finding::MessageLoop(kind) => {
+            Reason::new(format!("`{kind}` still loops when the run ends"))
         }
-        _ => Reason::new(finding.name()),
+        Finding::DeferredReply(kind) => Reason::new(format!(
+            "the handler for `{kind}` replies too late for the real Maelstrom"
+        )),
+        _ => Reason::new(finding.label()),
     }
 }
 
@@ -106,19 +102,20 @@ pub(crate) fn stuck(first: &Symptom, symptoms: &[Symptom], is_caveat: bool) -> R
         Some(refusal) if !is_caveat => refusal,
         _ => headline(first, symptoms),
     };
-    Reason::new(headline).of_kind(Symptom::name_of_all(symptoms))
+    Reason::new(headline).of_kind(Symptom::name_of_all(symptoms).as_str())
 }
 
-pub(crate) fn missed_replication(Symptom { node, lacks, .. }: &Symptom) -> Reason {
+pub(crate) fn not_replicated(Symptom { node, lacks, .. }: &Symptom) -> Reason {
     let lacks = lacks.as_deref().unwrap_or("another node's write");
     Reason::new(format!(
-        "a target is missed: each write must reach all nodes, but {node} never returned {lacks}"
+        "each write must reach all nodes, but {node} never returned {lacks}"
     ))
 }
 
 pub(crate) fn no_failover(node: &str, first: &Symptom, symptoms: &[Symptom]) -> Reason {
     let stuck = headline(first, symptoms);
-    Reason::new(format!("the cluster cannot do without {node}: {stuck}")).of_kind(NO_FAILOVER)
+    Reason::new(format!("the cluster cannot do without {node}: {stuck}"))
+        .of_kind(Name::NoFailover.as_str())
 }
 
 /// Says which nodes are stuck like the first one, and on what.
@@ -193,8 +190,7 @@ fn late(late: &Late) -> Reason {
         "The final read lacked it, which Maelstrom may reject, and a read on a healed network had it at {:.3} s.",
         late.time as f64 / 1e9
     );
-    let remedy =
-        "To fail such a run and see the cause, set --recovery-time or `Test::recovery_time`.";
+    let remedy = "To fail such a run and see the cause, add --deny late, or call `Test::deny`.";
     Reason::new(format!("{} was late at {}", late.lacked, late.node))
         .because(text, [])
         .because(remedy, [])
@@ -218,22 +214,22 @@ fn dirty_writes([first, second]: &[FinalWrite; 2]) -> Reason {
 
 fn failed(requests: &Requests, how: &str) -> Reason {
     let Requests {
-        count, first, node, ..
+        count,
+        first,
+        node,
+        error,
     } = requests;
     let f = &first.f;
     let time = first.time as f64 / 1e9;
     let text = format!("The first was the `{f}` of {time:.3} s at {node}.");
-    Reason::new(format!("{} {how}", counted(*count, "operation"))).because(text, [first.index])
-}
-
-fn failed_with_error(requests: &Requests, how: &str) -> Reason {
-    let errors = requests.error.iter();
-    errors.fold(failed(requests, how), |reason, error| {
+    let reason =
+        Reason::new(format!("{} {how}", counted(*count, "operation"))).because(text, [first.index]);
+    error.iter().fold(reason, |reason, error| {
         reason.because(format!("It ended with {}.", error_in_words(error)), [])
     })
 }
 
-pub(crate) fn not_replicated(
+pub(crate) fn allowed_miss(
     Stuck {
         node, tries, lacks, ..
     }: &Stuck,

@@ -37,7 +37,7 @@ fn failing_turn(trial: &Trial, why: &Explanation) -> Option<TurnLog> {
     let finding = reasons.get(decisive)?;
     let symptom = finding.first_symptom();
     let is_of_request = match finding {
-        Finding::Unanswered { .. } | Finding::Dropped { .. } | Finding::Unusable(_) => true,
+        Finding::Unanswered { .. } | Finding::Unusable(_) => true,
         _ => {
             finding.kind() == Kind::TooFewSucceeded
                 || symptom.is_some_and(|stuck| stuck.lacks.is_none())

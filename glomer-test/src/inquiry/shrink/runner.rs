@@ -32,7 +32,10 @@ impl Runner<'_> {
     pub(super) fn keeps_nodes(self) -> bool {
         self.whole.run.unsettled.is_some()
             || self.whole.plan.setting.requires_failover
-            || matches!(self.failure, Finding::Stuck { .. } | Finding::Endless(_))
+            || matches!(
+                self.failure,
+                Finding::Stuck { .. } | Finding::Endless { .. }
+            )
     }
 
     /// Returns the size of the smallest cluster that the user allows.

@@ -361,9 +361,8 @@ impl Diagram<'_> {
                     let _ = write!(fate, " (and {count} like it until {})", seconds(*until));
                 }
                 let with_ids = format!("{text}{}{fate}", words::ids(message));
-                // A failure that needs further clients may come from their equal ids.
-                let has_useful_ids = !message.involves_client()
-                    || !is_client(dest) && !self.report.inquiry.needed_load.is_empty();
+                let has_useful_ids =
+                    !message.involves_client() || !is_client(dest) && self.shows_client_ids;
                 let shows_ids = self.is_whole || has_useful_ids && columns(&with_ids) <= room;
                 (cells, if shows_ids { with_ids } else { text + &fate })
             }

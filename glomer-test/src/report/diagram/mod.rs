@@ -49,6 +49,8 @@ pub struct Diagram<'a> {
     /// Number of columns of the terminal.
     width: usize,
     is_whole: bool,
+    /// Whether the requests of clients show their ids, as the messages between nodes do.
+    pub(super) shows_client_ids: bool,
 }
 
 impl<'a> Diagram<'a> {
@@ -102,6 +104,7 @@ impl<'a> Diagram<'a> {
             faults,
             width,
             is_whole,
+            shows_client_ids: false,
         }
     }
 

@@ -139,8 +139,8 @@ fn an_invalid_schedule_is_rejected_with_a_reason() {
         ),
         (
             r#""seed": 3,"#,
-            r#""seed": "new", "version": 17,"#,
-            "written by a newer version of Glomer, in version 17 of its format",
+            r#""seed": "new", "version": 18,"#,
+            "written by a newer version of Glomer, in version 18 of its format",
         ),
         (r#"["a", "b"]"#, "[]", "the schedule has no nodes"),
         (

@@ -507,10 +507,7 @@ fn a_replay_passes_when_its_failure_is_gone() {
     let tests = Test::new(LinKv::default())
         .schedule(one("lin-kv", "read", "[0 nil]"))
         .run::<Store>();
-    assert_has(
-        &tests.warnings().concat(),
-        &["no `read` succeeded; in a replay, that can happen"],
-    );
+    assert_eq!(tests.findings(), [""; 0]);
     tests.assert_valid();
     let tests = Test::new(workloads::Echo)
         .schedule(one("echo", "echo", "\"a\""))

@@ -30,20 +30,19 @@ fn txn(objects: &mut Objects, txn: Vec<(String, u64, Value)>) -> Vec<(String, u6
 }
 
 #[test]
-fn a_correct_store_passes_with_any_number_of_transactions() {
-    let mut unknown = 0;
-    for seed in 0..20 {
-        for test in [
-            Test::new(TxnRwRegister::default()),
-            Test::new(TxnListAppend::default()),
-        ] {
-            let test = test.nodes(1).concurrency(2).rate(1.0).time_limit(secs(1));
-            let tests = test.seeds([seed]).run::<Objects>();
-            unknown += tests.count(Validity::Unknown);
-            tests.assert_valid();
-        }
+fn a_correct_store_with_few_transactions_is_unknown_unless_some_run_is_conclusive() {
+    for test in [
+        Test::new(TxnRwRegister::default()),
+        Test::new(TxnListAppend::default()),
+    ] {
+        let test = test.nodes(1).concurrency(2).rate(1.0).time_limit(secs(1));
+        let tests = test.clone().seeds([1]).run::<Objects>();
+        assert_eq!(tests.count(Validity::Unknown), 1);
+        assert!(tests.refused().is_some());
+        assert!(tests.findings().contains(&"inconclusive"));
+
+        test.seeds(0..20).run::<Objects>().assert_valid();
     }
-    assert!(unknown > 0, "every run had enough transactions");
 }
 
 /// A set in memory that loses all elements when it receives the third one.

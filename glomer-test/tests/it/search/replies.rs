@@ -51,17 +51,38 @@ fn a_request_without_a_reply_is_named_at_any_latency() {
 }
 
 #[test]
-fn a_late_reply_is_a_caveat_only_at_a_latency_that_the_user_chose() {
+fn a_late_reply_is_no_caveat() {
     // The reply comes long after the probes have passed.
-    let drawn = echoes()
-        .seeds([1])
-        .judge(|tested| assert!(tested.plan.latency.mean() > ms(0)));
-    assert_eq!(warnings(drawn, 20), "");
-    let text = warnings(echoes().latency(Latency::constant(ms(50))), 20);
-    assert!(
-        text.contains("1 operation timed out without a fault"),
-        "{text}"
-    );
+    for test in [echoes(), echoes().latency(Latency::constant(ms(50)))] {
+        assert_eq!(warnings(test, 20), "");
+    }
+}
+
+#[test]
+fn a_test_names_its_caveats_and_fails_for_those_that_it_denies() {
+    let run = |name: &str| {
+        let test = echoes().nodes(1).concurrency(2).rate(10.0).deny(name);
+        test.choose("delay", FOR_EVER).run_with(|_| Slow(0))
+    };
+    let tests = run("late");
+    assert_eq!(tests.findings(), ["unanswered-at-start"]);
+    tests.assert_valid();
+
+    for name in ["unanswered-at-start", "caveats"] {
+        let tests = run(name);
+        let smallest = &tests.smallest().unwrap().outcome;
+        assert_eq!(
+            smallest.reasons().next().unwrap().name(),
+            "unanswered-at-start"
+        );
+        assert_eq!(smallest.results.findings, ["unanswered-at-start"]);
+    }
+}
+
+#[test]
+#[should_panic(expected = "`lat` is not the name of a caveat")]
+fn an_unknown_name_is_refused() {
+    let _ = echoes().deny("lat");
 }
 
 #[test]

@@ -1,6 +1,5 @@
 //! Stores the runs with which a challenge ends, and puts its result together.
 
-use std::collections::BTreeSet;
 use std::io;
 use std::path::Path;
 
@@ -8,10 +7,11 @@ use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::verdict::Validity;
 use glomer_test::internal::case::Case;
 use glomer_test::internal::explanation::without_backtraces;
-use glomer_test::internal::inquiry::{Detail, Inquiry};
+use glomer_test::internal::inquiry::{Detail, FurtherRuns, Inquiry};
 use glomer_test::internal::judge::{Ending, Trial};
 use glomer_test::internal::report::Report;
 use glomer_test::internal::report::blocks::Blocks;
+use glomer_test::internal::report::failure::shown;
 use glomer_test::internal::report::results::messages_per_operation;
 use glomer_test::internal::report::summary::Summary;
 use glomer_test::internal::search::Event;
@@ -33,42 +33,43 @@ impl Series<'_> {
         let mut on_page: Vec<_> = passed
             .extract_if(.., |runs| runs.stage.is_on_page)
             .collect();
-        let mut official = on_page.remove(0);
+        let official = on_page.remove(0);
         let mut run = self.result(&official.report, &official.summary);
+        let mut all = FurtherRuns::default();
         for runs in &on_page {
             run.add_partitions(&runs.summary, &runs.report);
         }
+        for runs in on_page.iter().chain([&official]) {
+            all.names.extend(runs.summary.caveat_names());
+        }
 
-        let mut seen = BTreeSet::new();
         for mut further in passed {
-            let new = further.report.beyond_slowness().find(|finding| {
-                let mut known = on_page.iter().chain([&official]);
-                !seen.contains(&finding.identity())
-                    && !known.any(|runs| runs.summary.has_caveat(&finding.identity()))
-            });
+            let new = further
+                .report
+                .beyond_slowness()
+                .find(|finding| !all.names.contains(&finding.name()));
             if let Some(finding) = new {
-                seen.insert(finding.identity());
+                let name = finding.name();
+                all.names.push(name);
                 let caveat = format!(
                     "{}, {}",
                     further.stage.name,
                     further.report.headline(finding)
                 );
-                self.add_caveat(caveat, &mut further, &mut official.report, &mut run)?;
+                self.add_caveat(name.after(&caveat), &mut further, &mut all, &mut run)?;
             }
         }
 
-        let StageRuns {
-            job, mut report, ..
-        } = official;
+        let StageRuns { job, report, .. } = official;
+        all.caveat.clone_from(&run.outcome.caveat);
         if job.is_interrupted() {
             run.interrupt();
-            report.set_caveat(Some(format!(
-                "challenge {} was interrupted",
-                self.challenge.name
-            )));
-        } else {
-            report.set_caveat(run.outcome.caveat.clone());
+            all.caveat = Some(format!("challenge {} was interrupted", self.challenge.name));
         }
+        let mut inquiry = report.inquiry;
+        inquiry.further = Some(all);
+        let mut report = Report::new(inquiry);
+
         self.name_challenge(&job, report.seed, false);
         warn_of_unrepeatable(&report, &job.progress);
         let (dir, _) = job.store(&mut report)?;
@@ -76,12 +77,12 @@ impl Series<'_> {
         Ok(run)
     }
 
-    /// Stores a further run, and adds its caveat to the official run and to the result.
+    /// Stores a further run, and adds its caveat to those of all runs and to the result.
     fn add_caveat(
         &self,
         caveat: String,
         further: &mut StageRuns<'_>,
-        official: &mut Report,
+        all: &mut FurtherRuns,
         run: &mut ChallengeRun,
     ) -> io::Result<()> {
         let StageRuns { job, report, .. } = further;
@@ -89,11 +90,9 @@ impl Series<'_> {
         let (dir, _) = job.store(report)?;
 
         let command = job.shared_command(report, &dir);
-        let results = &mut official.results;
-        results
-            .warnings
+        all.warnings
             .push(format!("{caveat}. To repeat that run: {command}"));
-        results.commands.push(command);
+        all.commands.push(command);
 
         let logs = dir.join(NODE_LOGS);
         let text = format!(
@@ -171,18 +170,13 @@ impl Series<'_> {
         has_passed_page: bool,
     ) -> io::Result<ChallengeRun> {
         let mut saver = Saver::new(job);
-        let mut needed_load = Vec::new();
         let search = job.search(summary, false);
         let last = search.adopt(failed, &mut |mut event| {
-            match &mut event {
+            match &event {
                 Event::Judged(run) => warn_of_unrepeatable(&run.report, &job.progress),
                 Event::Investigated(run) if !job.is_interrupted() => {
-                    let shown = match &mut run.smallest {
-                        Some(Ok(smallest)) => &mut smallest.outcome,
-                        _ => &mut run.report,
-                    };
-                    needed_load = load::needed(&job.lab(), shown, page, has_passed_page)?;
-                    shown.inquiry.needed_load.clone_from(&needed_load);
+                    let shown = shown(&run.report, run.smallest.as_ref());
+                    saver.needed_load = load::needed(&job.lab(), shown, page, has_passed_page)?;
                 }
                 _ => {}
             }
@@ -190,7 +184,7 @@ impl Series<'_> {
         })?;
 
         let mut run = self.result(&last.report, &search.summary());
-        run.outcome.needed_load = needed_load;
+        run.outcome.needed_load = saver.needed_load;
         run.failure = saver.failure;
         self.finish(job, &last.report, &saver.dir, &mut run)?;
         Ok(run)
@@ -215,6 +209,12 @@ impl Series<'_> {
     ) -> io::Result<()> {
         job.progress.clear();
         run.outcome.command = job.way_to_repeat(report, dir);
+        run.outcome.findings = report
+            .results
+            .findings
+            .iter()
+            .map(ToString::to_string)
+            .collect();
         run.outcome.results = dir.join("index.html").display().to_string();
         if job.output.results && !job.output.json {
             print(report.results.map.shown(Edn::RESULTS_WIDTH))?;

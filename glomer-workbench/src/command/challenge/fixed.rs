@@ -67,10 +67,13 @@ pub(in crate::command) fn fixed_options(
     let given = args.given(challenge, program);
     let official = [
         option("workload", challenge.workload),
-        challenge.settings().options(),
+        challenge.official_settings().options(),
     ]
     .concat();
-    let official = official.chunks(2).filter(|pair| !names.contains(&pair[0]));
+    // `--deny` adds up.
+    let official = official
+        .chunks(2)
+        .filter(|pair| pair[0] == "--deny" || !names.contains(&pair[0]));
 
     let mut words = this_program();
     words.push("test".to_owned());

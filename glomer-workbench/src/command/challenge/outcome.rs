@@ -42,6 +42,9 @@ pub(super) struct ChallengeResult {
     /// The reasons why the run is not valid.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) why: Vec<String>,
+    /// The names of these reasons, and of the caveats.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) findings: Vec<String>,
     /// The settings that the failure needs beyond those on the page of the challenge.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) needed_load: Vec<String>,

@@ -13,7 +13,6 @@ use glomer_engine::faults::{Partition, TailLatency};
 use glomer_engine::internal::Experiment;
 use glomer_engine::internal::engine::problem::{Problem, ProblemKind};
 use glomer_engine::workloads::{GCounter, TxnRwRegister, UniqueIds, Workload};
-use glomer_test::internal::case::rules::Role;
 use glomer_test::internal::case::{
     Case, ClockKind, Concurrency, DeliveryOrder, LatencyDist, numbered_nodes,
 };
@@ -127,11 +126,8 @@ impl Stage {
 impl Challenge {
     /// Returns the stages in their order. `given` has the program, and the settings that the user chose.
     pub(super) fn stages(&self, args: &Args, given: &Case) -> Vec<Stage> {
-        let mut base = given.clone().or(self.settings());
-        base.rules.requires_replies = true;
-        let mut official = base.clone();
-        official.rules.requires_replication =
-            self.targets.iter().any(|target| target.is_replication);
+        let base = given.clone().or(self.settings());
+        let mut official = given.clone().or(self.official_settings());
         let runs = match args.runs {
             Some(runs) => runs..=runs,
             None if base.is_virtual() && args.seed.is_none() => 1..=RUNS,
@@ -380,7 +376,7 @@ fn one_request_at_each_node(short: &Case, workload: &str, f: &str, at: Duration)
 }
 
 fn replaying(schedule: Schedule, mut case: Case) -> Case {
-    case.rules.role = Role::Replay;
+    case.rules.is_replay = true;
     Case {
         schedule: Some(Arc::new(schedule)),
         nemesis: None,

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use glomer_checkers_core::checker::{Availability, ConsistencyModel};
+use glomer_checkers_core::internal::Name;
 use glomer_engine::faults::Partition;
 use glomer_test::internal::case::{Case, Concurrency, DeliveryOrder};
 
@@ -36,13 +37,22 @@ impl Challenge {
     /// Returns the settings that the user cannot change.
     pub(super) fn settings(&self) -> Case {
         Case {
-            // With these two, a stuck node or a late value fails the run, including in a replay.
+            // With these three, a stuck node, a late value or a dropped request fails the run, including in a replay.
+            deny: Some([Name::Unanswered].into()),
             require_progress: Some(true),
             recovery_time: Some(Duration::from_secs(10)),
             // The targets rest on Maelstrom's latencies.
             delivery: Some(DeliveryOrder::InTurn),
             ..(self.case)()
         }
+    }
+
+    /// Returns the settings of the runs to which the targets apply.
+    pub(super) fn official_settings(&self) -> Case {
+        let mut case = self.settings();
+        let replicates = self.targets.iter().any(|target| target.is_replication);
+        case.add_denied(replicates.then_some(Name::NotReplicated));
+        case
     }
 }
 

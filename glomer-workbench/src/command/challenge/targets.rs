@@ -182,7 +182,7 @@ fn slowest_value(trial: &Trial) -> Option<(String, Arrival)> {
 fn failed_reads(trial: &Trial) -> usize {
     let unserved = unserved(&trial.run, &trial.plan).into_iter();
     unserved
-        .filter(|op| !trial.plan.workload.is_write(op.invoked))
+        .filter(|op| !trial.plan.workload.is_write(op))
         .count()
 }
 

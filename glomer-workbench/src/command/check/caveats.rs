@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{History, OpType};
+use glomer_checkers_core::internal::Name;
 use glomer_checkers_core::internal::objects::{has_reads, split_keys};
-use glomer_checkers_core::verdict::{Reason, Validity, Verdict};
+use glomer_checkers_core::verdict::{Validity, Verdict};
 
 /// Returns the verdict on a log's operation counts, in any notation. Unlike a run, a log does not
 /// guarantee that each function succeeds: its only `cas` may rightly fail.
@@ -32,7 +33,7 @@ pub(super) fn stats_of_log(stats: &Verdict, history: &History, is_known_object: 
         verdict = verdict.figure(name, figure.clone());
     }
     for (f, base) in alone_reads {
-        verdict = verdict.because(Reason::new(format!(
+        verdict = verdict.because(Name::Inconclusive.reason(format!(
             "no `{f}` has a key that any `{base}` has. Read the written keys, and log both in the same form: \
              7 and \"7\" are different keys"
         )));
@@ -51,7 +52,7 @@ pub(super) fn stats_of_log(stats: &Verdict, history: &History, is_known_object: 
         verdict = verdict.warn(format!("no `{f}` has a key that any `{base}` has"));
     }
     if is_inconclusive && verdict.reasons().is_empty() {
-        verdict.because(Reason::new("no read or other result is in the log"))
+        verdict.because(Name::Inconclusive.reason("no read or other result is in the log"))
     } else {
         verdict
     }

@@ -20,7 +20,7 @@ use glomer_checkers::history::Recording;
 use glomer_checkers::input::history_in;
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::History;
-use glomer_checkers_core::internal::VerdictExt;
+use glomer_checkers_core::internal::{Name, VerdictExt};
 use glomer_checkers_core::objects::{self, Object};
 use glomer_engine::internal::{AnyWorkload, Workloads};
 use glomer_engine::workloads::{LinKv, Workload};
@@ -298,13 +298,13 @@ fn print_answer(
     if !is_for_person {
         return Ok(());
     }
-    Paint::for_stdout().print_verdict(ending, caveat(recording, checked))
+    Paint::for_stdout().print_verdict(ending, caveat(recording, checked).as_deref())
 }
 
 /// Returns what a valid verdict would hide.
-fn caveat<'a>(recording: &'a Recording, checked: &'a Verdicts) -> Option<&'a str> {
+fn caveat(recording: &Recording, checked: &Verdicts) -> Option<String> {
     let of_checker = checked.stats.warnings().first().map(String::as_str);
-    of_checker.or(recording.caveat())
+    Some(Name::UnclearLog.after(of_checker.or(recording.caveat())?))
 }
 
 /// Returns the workload that fits the operations. Any workload fits a history without operations.

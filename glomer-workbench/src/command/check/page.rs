@@ -5,9 +5,9 @@ use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
 use glomer_checkers::history::Recording;
-use glomer_checkers_core::internal::{VerdictExt, capital};
+use glomer_checkers_core::internal::{Name, VerdictExt, capital};
 use glomer_checkers_core::objects::Object;
-use glomer_checkers_core::verdict::{Reason, Validity, Verdict};
+use glomer_checkers_core::verdict::{Validity, Verdict};
 use glomer_engine::faults::Faults;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::journal::Journal;
@@ -78,7 +78,7 @@ impl Page<'_> {
     ) -> io::Result<PathBuf> {
         let mut results = results(&recording, checked, self.warnings);
         if checked.validity() == Validity::True {
-            results.caveat = super::caveat(&recording, checked).map(str::to_owned);
+            results.caveat = super::caveat(&recording, checked);
         }
         let mapping = self.mapping.into_iter();
         let mut options = vec![(CHECKED.to_owned(), self.file.display().to_string())];
@@ -134,7 +134,7 @@ pub(super) fn explanation(recording: &Recording, checked: &Verdicts) -> Explanat
         cited = cited.because(recording.annotate_reason(reason));
     }
     if let Some(error) = checked.workload.error() {
-        cited = cited.because(Reason::new(recording.annotate(error)));
+        cited = cited.because(Name::Unreadable.reason(recording.annotate(error)));
     }
     Explanation::of_history([("workload", &cited)])
 }

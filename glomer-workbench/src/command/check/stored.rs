@@ -6,7 +6,8 @@ use std::process::ExitCode;
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::History;
-use glomer_checkers_core::verdict::{Reason, Validity, Verdict};
+use glomer_checkers_core::internal::Name;
+use glomer_checkers_core::verdict::{Validity, Verdict};
 use glomer_engine::internal::Workloads;
 use glomer_engine::internal::engine::problem::Problem;
 use glomer_test::internal::checks::finding::Finding;
@@ -130,7 +131,7 @@ pub(super) fn excuse(checked: &mut Verdicts) {
 
 /// Adds the crash of a node to the verdicts on a history, so that neither results nor page look valid.
 pub(super) fn add_crash(checked: &mut Verdicts, crash: &Problem) {
-    let reason = Reason::new(crash.headline()).because(
+    let reason = Name::CutShort.reason(crash.headline()).because(
         "Maelstrom did not complete this run. To check only its history, name that file.",
         [],
     );

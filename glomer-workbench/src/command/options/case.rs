@@ -14,6 +14,7 @@ use glomer_engine::workloads::Topology;
 use glomer_runtime::driver::{NodeName, NodeNameError};
 use glomer_runtime::sim::Latency;
 use glomer_test::internal::case::forms::{self, positive};
+use glomer_test::internal::case::rules::Denied;
 use glomer_test::internal::case::{
     Case, ClockKind, Concurrency, DeliveryOrder, LatencyDist, NemesisTargets, NemesisTiming,
     duration,
@@ -187,6 +188,13 @@ pub struct CaseOptions {
     #[arg(default_value = "false", default_missing_value = "true")]
     #[arg(help_heading = "Checks", hide_short_help = true)]
     pub tolerate_panics: Option<bool>,
+
+    /// Fail for the caveats with these names, separated by commas, or for all with `caveats`
+    ///
+    /// Each caveat ends with its name in brackets, such as late or stuck.
+    #[arg(long, value_name = "NAMES", value_parser = forms::DENIED.read)]
+    #[arg(help_heading = "Checks")]
+    pub deny: Vec<Denied>,
 
     /// Consistency models that transactions must satisfy, separated by commas
     #[arg(
@@ -439,6 +447,7 @@ impl CaseOptions {
             require_progress: self.require_progress,
             require_failover: self.require_failover,
             tolerate_panics: self.tolerate_panics,
+            deny: (!self.deny.is_empty()).then(|| self.deny.iter().flatten().copied().collect()),
             consistency_models: self.consistency_models.clone(),
             availability: self.availability,
             // A later change to a message may replace an earlier one.

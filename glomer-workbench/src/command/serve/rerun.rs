@@ -7,7 +7,6 @@ use std::{env, io};
 use glomer_engine::faults::MessageChange;
 use glomer_engine::internal::Workloads;
 use glomer_test::internal::case::Case;
-use glomer_test::internal::case::rules::{Role, Rules};
 use glomer_test::internal::inquiry::Detail;
 use glomer_test::internal::inquiry::locked;
 use glomer_test::internal::report::summary::Summary;
@@ -88,17 +87,15 @@ pub(super) fn run(
         schedule: Some(Arc::clone(&schedule)),
         // The schedule has the earlier changes.
         what_if: vec![change],
-        rules: Rules {
-            role: Role::Alone,
-            tries_neighbours: false,
-            is_shrunk: schedule.is_shrunk,
-            ..seen.rules
-        },
         targets_of: Case::recorded_in(&schedule)
             .map_err(io::Error::other)?
             .targets_of,
         ..recorded
     };
+    seen.rules.apply_to(&mut case);
+    case.rules.is_replay = true;
+    case.rules.tries_neighbours = false;
+    case.rules.is_shrunk = schedule.is_shrunk;
     // Earlier schedules do not name their challenge.
     if !seen.missed_targets.is_empty() && case.targets_of.is_none() {
         case.targets_of = stored

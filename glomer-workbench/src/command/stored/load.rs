@@ -17,7 +17,7 @@ use glomer_test::internal::case::{Case, Style, numbered_nodes};
 use glomer_test::internal::checks::FailedCheck;
 use glomer_test::internal::checks::finding::Finding;
 use glomer_test::internal::explanation::saving_change::SavingChange;
-use glomer_test::internal::inquiry::Inquiry;
+use glomer_test::internal::inquiry::{FurtherRuns, Inquiry};
 use glomer_test::internal::judge::Trial;
 use glomer_test::internal::report::Report;
 use glomer_test::internal::stored::folder::{self, SCHEDULE};
@@ -155,14 +155,17 @@ fn load_folder(folder: Folder<'_>, workload: Option<&str>) -> io::Result<StoredR
 
     let seen = summary.findings.clone().unwrap_or_default();
     let trial = Trial::new(case, plan, run);
-    let mut inquiry = Inquiry::new(match &stored.verdict {
-        Some(verdict) => trial.with_stored_verdict(verdict.validity(), seen.caveat),
-        None => {
-            let checks = failed_checks.into_iter().map(Finding::FailedCheck);
-            let targets = seen.missed_targets.into_iter().map(Finding::MissedTarget);
-            trial.with_findings(checks.chain(targets))
-        }
-    });
+    let checks = failed_checks.into_iter().map(Finding::FailedCheck);
+    let targets = seen.missed_targets.into_iter().map(Finding::MissedTarget);
+    let mut trial = trial.with_findings(checks.chain(targets));
+    if stored.earlier.is_some() && upgrade::had_other_rules(&stored.map, &trial) {
+        let verdict = results::verdict(&stored.map, &summary);
+        stored.verdict.get_or_insert(verdict);
+    }
+    if let Some(verdict) = &stored.verdict {
+        trial = trial.with_stored_verdict(verdict.validity());
+    }
+    let mut inquiry = Inquiry::new(trial);
     inquiry.notes = notes;
     inquiry.original_passes_maelstrom = seen.original_passes_maelstrom;
     inquiry.experiments = summary.experiments();
@@ -178,10 +181,17 @@ fn load_folder(folder: Folder<'_>, workload: Option<&str>) -> io::Result<StoredR
     }
     inquiry.remedy =
         (summary.remedy.as_ref()).and_then(|text| SavingChange::named(&inquiry.trial, text));
-    let mut report = Report::new(inquiry);
-    if summary.challenge.is_some() && summary.verdict == Some(report.validity().to_string()) {
-        report.results.caveat = summary.caveat().map(str::to_owned);
+    let is_of_challenge = summary.challenge.is_some()
+        && summary.verdict == Some(inquiry.trial.validity().to_string());
+    // Today's checks of this run cannot find these caveats again.
+    if is_of_challenge || stored.verdict.is_some() {
+        inquiry.further = Some(FurtherRuns {
+            caveat: seen.caveat,
+            names: results::names(&stored.map),
+            ..FurtherRuns::default()
+        });
     }
+    let mut report = Report::new(inquiry);
     report.results = stored.complete(report.results);
     report.results.commands.clone_from(&summary.commands);
 
@@ -220,14 +230,11 @@ impl Folder<'_> {
         if !is_known {
             workloads.add(stand_in::workload(&name, verdict.clone()));
         }
-        let rules = summary
-            .findings
-            .as_ref()
-            .map_or(Rules::lenient(), |seen| seen.rules);
-        let given = Case {
-            rules,
-            ..self.given.clone()
-        };
+        let mut given = self.given.clone();
+        match &summary.findings {
+            Some(seen) => seen.rules.apply_to(&mut given),
+            None => given.rules = Rules::lenient(),
+        }
         let (case, mut plan) = match &mut schedule {
             Some(schedule) => plan_of_schedule(self.dir, schedule, &given, &workloads)?,
             None => plan_of_history(&name, given.without_settings(), &summary, &workloads)?,
@@ -327,6 +334,7 @@ fn plan_of_schedule(
 ) -> io::Result<(Case, Plan)> {
     let (workload, mut case) = settings::workload_and_case(dir, schedule, workloads)?;
     case.rules = given.rules;
+    case.add_denied(given.deny.iter().flatten().copied());
     case.availability = given.availability.or(case.availability);
     case.consistency_models = given.consistency_models.clone().or(case.consistency_models);
     // Nothing follows this plan, so it needs no second copy of the operations.

@@ -5,8 +5,8 @@ use std::path::Path;
 use std::time::Duration;
 
 use glomer_checkers_core::edn::Edn;
-use glomer_checkers_core::internal::ReasonExt;
-use glomer_checkers_core::verdict::{Reason, Validity, Verdict};
+use glomer_checkers_core::internal::{Name, ReasonExt};
+use glomer_checkers_core::verdict::{Validity, Verdict};
 use glomer_engine::internal::drivers::run::Timing;
 use glomer_test::Results;
 use glomer_test::internal::checks::verdicts::{WARNINGS, WHY};
@@ -62,10 +62,14 @@ impl StoredResults {
                 "This run was {then} when it was stored{reason}, and is {today} by today's checkers."
             ));
         }
-        // Equal headlines are one warning. The details behind them depend on whether the messages were read.
+        // Equal headlines are one warning. The details behind them depend on whether the messages were read, and
+        // earlier versions added no name.
+        let headline =
+            |warning: &str| Some(warning.split("; ").next()?.split(" [").next()?.to_owned());
         new.retain(|warning| {
-            let mut stored = self.warnings.iter();
-            stored.all(|stored| stored.split("; ").next() != warning.split("; ").next())
+            self.warnings
+                .iter()
+                .all(|stored| headline(stored) != headline(warning))
         });
         results.warnings = [self.warnings, new].concat();
 
@@ -89,6 +93,11 @@ pub(super) fn read(dir: &Path) -> io::Result<Edn> {
 pub(super) fn warnings(recorded: &Edn) -> Vec<String> {
     let warnings = items(recorded, WARNINGS).filter_map(Edn::name);
     warnings.map(reworded).collect()
+}
+
+pub(super) fn names(recorded: &Edn) -> Vec<Name> {
+    let names = items(recorded, "findings").filter_map(Edn::name);
+    names.filter_map(Name::parse).collect()
 }
 
 pub(super) fn timing(recorded: &Edn, summary: &RunSummary) -> Timing {
@@ -120,7 +129,9 @@ fn items<'a>(map: &'a Edn, key: &str) -> impl Iterator<Item = &'a Edn> + use<'a>
 pub(super) fn verdict(recorded: &Edn, summary: &RunSummary) -> Verdict {
     let mut verdict = Verdict::new(Validity::of(recorded).unwrap_or(Validity::Unknown));
     for (index, stored) in items(recorded, WHY).enumerate() {
-        let mut reason = Reason::new(stored.get("what").and_then(Edn::name).unwrap_or_default());
+        let name = stored.get("name").and_then(Edn::name).and_then(Name::parse);
+        let name = name.unwrap_or(Name::StoredVerdict);
+        let mut reason = name.reason(stored.get("what").and_then(Edn::name).unwrap_or_default());
         let operations = items(stored, "operations");
         reason =
             reason.citing(operations.filter_map(|index| usize::try_from(index.as_int()?).ok()));

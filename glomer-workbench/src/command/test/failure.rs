@@ -3,7 +3,6 @@
 use std::path::Path;
 
 use glomer_test::internal::case::option;
-use glomer_test::internal::case::rules::Role;
 use glomer_test::internal::inquiry::shrink::{Smallest, is_complete};
 use glomer_test::internal::report::Report;
 use glomer_test::internal::report::blocks::Blocks;
@@ -23,6 +22,7 @@ impl Job<'_> {
         &self,
         whole: &Report,
         smallest: Option<&Smallest<Report>>,
+        needed_load: &[String],
         dir: &Path,
     ) -> Blocks {
         let smallest = smallest.filter(|smallest| smallest.is_ok() || !self.is_interrupted());
@@ -38,23 +38,23 @@ impl Job<'_> {
                 hints.extend(self.way_to_test(shown, &shown_dir));
             }
         }
-        if whole.may_tolerate_errors() && !self.case.rules.requires_replies {
-            hints.push("To accept errors of nodes, add --tolerate-panics.");
+        // The rules of a challenge are not the user's choice.
+        if self.challenge.get().is_none() {
+            hints.extend(whole.denied_caveat().map(failure::denial));
+            if whole.may_tolerate_errors() {
+                hints.push("To accept errors of nodes, add --tolerate-panics.");
+            }
         }
         hints.extend(self.luck_of_repetition());
         if !smallest.is_none_or(is_complete) && !self.is_interrupted() {
             hints.push(self.way_to_smaller(dir));
         }
 
-        // A run that is inconclusive in a search may be valid alone, so its command would only mislead.
-        let command = if shown.case.rules.role == Role::Search && !shown.has_failed() {
-            explain::way_to_all(&shown_dir)
-        } else {
-            Blocks::command("To repeat this run:", self.way_to_repeat(shown, &shown_dir))
-        };
+        let command = Blocks::command("To repeat this run:", self.way_to_repeat(shown, &shown_dir));
         let layout = Layout {
             whole,
             smallest,
+            needed_load,
             way_to_all: explain::way_to_all(&shown_dir),
             width: width(),
         };

@@ -21,7 +21,6 @@ use std::{env, io};
 use glomer_engine::faults::schedule::Schedule;
 use glomer_engine::internal::{AnyWorkload, Workloads};
 use glomer_engine::workloads::{Broadcast, Workload};
-use glomer_test::internal::case::rules::Role;
 use glomer_test::internal::case::{Case, DeliveryOrder, Style};
 use glomer_test::internal::stored::folder;
 
@@ -159,15 +158,11 @@ fn prepare(options: &TestOptions, workloads: &Workloads) -> io::Result<(AnyWorkl
             (!taken.is_empty()).then(|| format!("Replaying with the recorded options: {taken}")),
         );
     }
-    case.rules.role = match (&case.schedule, selection.is_series() || case.swarm) {
-        // In real time, each of several runs keeps the verdict that it has alone, as under Maelstrom.
-        (_, true) if !case.is_virtual() => Role::Alone,
-        (Some(_), _) => Role::Replay,
-        (None, true) => Role::Search,
-        (None, false) => Role::Alone,
-    };
-    case.rules.tries_neighbours = case.rules.role == Role::Replay && selection.is_series();
-    given.rules = case.rules;
+    // In real time, each of several runs has Maelstrom's settings.
+    let is_search = selection.is_series() && case.is_virtual();
+    case.draws = case.schedule.is_none() && (is_search || case.swarm);
+    case.rules.tries_neighbours = case.schedule.is_some() && is_search;
+    given.draws = case.draws;
     // People compare the latencies of a single broadcast run with Maelstrom's, which delivers in turn.
     let is_compared = workload.name() == Broadcast::NAME && !selection.is_series() && !case.swarm;
     if case.schedule.is_none() && !is_compared {
@@ -185,7 +180,7 @@ fn prepare(options: &TestOptions, workloads: &Workloads) -> io::Result<(AnyWorkl
     }
     notes.extend(given.ignored(&plan, Style::Options));
     notes.extend(ignored_variables());
-    if !selection.allow_unreached.is_empty() && case.rules.role != Role::Search {
+    if !selection.allow_unreached.is_empty() && !(case.draws && case.is_virtual()) {
         notes
             .push("--allow-unreached has no effect outside of a search in virtual time".to_owned());
     }

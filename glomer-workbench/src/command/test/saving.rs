@@ -38,6 +38,8 @@ pub(crate) struct Saver<'a> {
     pub(crate) dir: PathBuf,
     /// The text of the run, unless it is valid.
     pub(crate) failure: Option<Blocks>,
+    /// The settings that a failure needs beyond those on the page of its challenge.
+    pub(crate) needed_load: Vec<String>,
     /// Where the run differs from the original one, if it has changed messages.
     pub(super) difference: Option<String>,
     /// Whether the user has seen the reasons of the run, so that an error need not print them.
@@ -50,6 +52,7 @@ impl<'a> Saver<'a> {
             job,
             dir: PathBuf::new(),
             failure: None,
+            needed_load: Vec::new(),
             difference: None,
             is_explained: false,
         }
@@ -71,8 +74,14 @@ impl<'a> Saver<'a> {
                 let stored = job.store_smallest(run.smallest.as_mut(), &self.dir);
                 job.progress.clear();
                 stored.inspect_err(|_| self.stop(&run.report))?;
-                self.failure = (run.report.ending() != Ending::Valid)
-                    .then(|| job.layout(&run.report, run.smallest.as_ref(), &self.dir));
+                self.failure = (run.report.ending() != Ending::Valid).then(|| {
+                    job.layout(
+                        &run.report,
+                        run.smallest.as_ref(),
+                        &self.needed_load,
+                        &self.dir,
+                    )
+                });
             }
             Event::Stopped(report) => self.stop(report),
             _ => job.show(event)?,

@@ -208,7 +208,7 @@ impl Printer<'_> {
             self.needs_advice |= job.may_speak_another_workload(&report);
             lines.push(format!("{}, in {}", seed(&report), dir.display()));
             lines.push(Failures::of(&report.run.history).to_string());
-            self.last_failure = Some(job.layout(&report, None, &dir));
+            self.last_failure = Some(job.layout(&report, None, &[], &dir));
         }
         for line in lines {
             job.progress.print_unless_empty(&fitted(line));

@@ -4,7 +4,7 @@ use std::io;
 
 use glomer_test::internal::case::NEIGHBOURS;
 use glomer_test::internal::inquiry::Detail;
-use glomer_test::internal::judge::Ending;
+use glomer_test::internal::judge::{Ending, Shortfall};
 use glomer_test::internal::report::blocks::Blocks;
 use glomer_test::internal::report::summary::Summary;
 use glomer_test::internal::search::{Event, Investigation, Seeds};
@@ -46,6 +46,15 @@ pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Re
         }
         if let (Ending::Valid, Some(warning)) = (summary.ending(), summary.unreached_cases()) {
             print_error(&format!("Warning: {warning}"));
+        }
+    }
+    // A single run has printed its own verdict, and only a denied caveat can change that.
+    if let (ending, Some(denied @ Shortfall::Denied(..))) = summary.verdict()
+        && !selection.is_series()
+    {
+        print_error(&format!("The run fails because {denied}."));
+        if !job.output.json {
+            Paint::for_stdout().print_verdict(ending, None)?;
         }
     }
     if summary.total() > 1 && summary.ending() == Ending::Valid {

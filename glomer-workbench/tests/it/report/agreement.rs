@@ -84,7 +84,7 @@ fn terminal_page_and_results_agree() {
         ("Everything looks good!", run(&batching("False"), small)),
         (
             "Valid, but ",
-            run(CONTRACT, "challenge 3a --seed 1 -- refuses-writes"),
+            run(CONTRACT, "challenge 3a --seed 1 -- crashes-at-first"),
         ),
         ("Analysis invalid!", run(&batching("value == 1"), small)),
         (

@@ -101,7 +101,7 @@ fn test_flood(sandbox: &Sandbox, options: &str) -> String {
 #[test]
 fn explain_closes_with_the_caveat_of_the_run() {
     let sandbox = Sandbox::new(GLOMER);
-    let closing = ["Valid, but the fault `p-loss` had no effect."];
+    let closing = ["Valid, but the fault `p-loss` had no effect [idle-fault]."];
     assert_in_order(
         &test_flood(&sandbox, "-w broadcast --p-loss 0.0001"),
         &closing,

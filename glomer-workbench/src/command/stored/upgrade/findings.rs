@@ -3,6 +3,7 @@
 use std::io;
 use std::path::Path;
 
+use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::verdict::Validity;
 use glomer_test::internal::checks::FailedCheck;
 use glomer_test::internal::checks::finding::Kind;
@@ -26,6 +27,18 @@ const FORMER_CAVEATS: [&str; 7] = [
 
 /// The start of the warning about different values in unwritten registers, which today's checker rejects.
 const FORMER_GARBAGE: &str = "reads returned values that were never written";
+
+/// Returns whether only the rules for inconclusive runs tell the `stored` verdict from today's. Earlier versions had
+/// one such rule for a single run, one for a search, and one for a replay.
+pub(in crate::command::stored) fn had_other_rules(stored: &Edn, today: &Trial) -> bool {
+    let Some(then) = Validity::of(stored) else {
+        return false;
+    };
+    let checker = stored.get("workload").and_then(Validity::of);
+    then != today.validity()
+        && [then, today.validity()].contains(&Validity::Unknown)
+        && checker == Some(today.checked.workload.validity())
+}
 
 /// Completes the record of the run in `dir`. A trial with today's checks shows what else the stored verdict
 /// rests on.

@@ -26,7 +26,7 @@ use glomer_test::internal::stored::summary::RunSummary;
 use super::load::{Folder, Record};
 
 pub(in crate::command) use self::crash::maelstrom_crash;
-pub(super) use self::findings::findings;
+pub(super) use self::findings::{findings, had_other_rules};
 pub(super) use self::wording::reworded;
 
 /// Reads a folder without a `run.json`: one of the first versions, or of another tool. `workload` is for a run

@@ -5,8 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::case::rules::Role;
-use crate::judge::Trial;
+use super::Trial;
 
 pub(super) const ADVICE: &str =
     "correct the schedule, or if an edit of the nodes is the cause, search again for a new one";
@@ -17,7 +16,7 @@ pub(super) struct Scheduled(BTreeMap<String, bool>);
 
 impl Scheduled {
     pub(super) fn add(&mut self, trial: &Trial) {
-        let (Role::Replay, Some(schedule)) = (trial.rules.role, &trial.plan.schedule) else {
+        let (true, Some(schedule)) = (trial.rules.is_replay, &trial.plan.schedule) else {
             return;
         };
         let impact = &trial.run.impact;
