@@ -14,9 +14,9 @@ const SEEDS: [u64; 3] = [1, 2, 3];
 #[derive(Clone, Copy, Debug)]
 enum Keeps {
     Done,
-    /// Done, with this in the caveat.
+    /// Done, with a caveat of this name.
     Caveat(&'static str),
-    /// Not done, with this in *Why*.
+    /// Not done, for a finding of this name.
     NotDone(&'static str),
     /// Not done, and the stored run lasts one second.
     NotDoneAtOnce,
@@ -36,31 +36,31 @@ type Row = (
 const EXTRA_RUNS: &[Row] = &[
     ("the short run reports a bug sooner", "3a", CHALLENGER, "forgets", NotDoneAtOnce),
     ("a slow start is no reason to reject", "3a", CHALLENGER, "rejects-at-first", NotDoneAtOnce),
-    ("partitions follow the targets", "3e", CONTRACT, "star", Caveat("under partitions, ")),
-    ("many clients race within a node", "4", CHALLENGER, "counter", NotDone(" too low")),
-    ("many clients lose many races", "4", CHALLENGER, "in-store gives-up", NotDone(" too low")),
-    ("a late reply is overtaken", "4", CHALLENGER, "counter in-order", Caveat("with many clients and late messages, ")),
+    ("partitions follow the targets", "3e", CONTRACT, "star", Caveat("lost-value")),
+    ("many clients race within a node", "4", CHALLENGER, "counter", NotDone("low-sum")),
+    ("many clients lose many races", "4", CHALLENGER, "in-store gives-up", NotDone("low-sum")),
+    ("a late reply is overtaken", "4", CHALLENGER, "counter in-order", Caveat("low-sum")),
     ("neither run blames a slow node", "4", CHALLENGER, "in-store", Done),
 ];
 
 #[rustfmt::skip]
 const PROBES: &[Row] = &[
-    ("a poll has several keys", "5a", CONTRACT, "stops-at-empty-key", NotDone("lacks offset ")),
-    ("a poll has an unused key", "5a", CONTRACT, "poll-stops-at-unused-key", NotDone("beside an unused key")),
-    ("a listing has an unused key", "5a", CONTRACT, "backwards list-stops-at-unused-key", NotDone("beside an unused key")),
-    ("an unused key is no error", "5a", CONTRACT, "refuses-unused-keys", Caveat("failed a request for")),
-    ("a commit has two keys", "5a", CONTRACT, "commits-one-key", NotDone("lacks the committed offset 1 ")),
-    ("a key has two commits", "5a", CONTRACT, "first-commit-stays", NotDone("lacks the committed offset 2 ")),
-    ("a commit leaves other keys alone", "5a", CONTRACT, "commit-replaces", NotDone("after the commit of another key")),
-    ("the offset 0 is committed", "5a", CONTRACT, "omits-0", Caveat("the committed offset 0 ")),
-    ("another node lists a commit", "5b", CONTRACT, "commits-per-node", Caveat("'s committed offset ")),
-    ("a transaction writes two keys", "6a", CONTRACT, "stores-one-key", NotDone("lacks the write to key ")),
-    ("a key has two writes", "6a", CONTRACT, "first-write-stays", NotDone("lacks the second write to key ")),
-    ("old keys are read again", "6a", CONTRACT, "evicts", NotDone("lacks the write to key ")),
-    ("a write reaches the other node", "6b", CONTRACT, "keeps-to-itself", NotDone("'s write to key ")),
-    ("both keys reach it", "6b", CONTRACT, "replicates-one-key", NotDone("'s write to key ")),
-    ("the second write reaches it", "6b", CONTRACT, "replica-keeps-first", NotDone("'s second write to key ")),
-    ("the other node overwrites", "6c", CONTRACT, "name-decides", Caveat("write over another node's value")),
+    ("a poll has several keys", "5a", CONTRACT, "stops-at-empty-key", NotDone("missing-write")),
+    ("a poll has an unused key", "5a", CONTRACT, "poll-stops-at-unused-key", NotDone("missing-write")),
+    ("a listing has an unused key", "5a", CONTRACT, "backwards list-stops-at-unused-key", NotDone("missing-write")),
+    ("an unused key is no error", "5a", CONTRACT, "refuses-unused-keys", Caveat("probe-miss")),
+    ("a commit has two keys", "5a", CONTRACT, "commits-one-key", NotDone("missing-write")),
+    ("a key has two commits", "5a", CONTRACT, "first-commit-stays", NotDone("missing-write")),
+    ("a commit leaves other keys alone", "5a", CONTRACT, "commit-replaces", NotDone("missing-write")),
+    ("the offset 0 is committed", "5a", CONTRACT, "omits-0", Caveat("probe-miss")),
+    ("another node lists a commit", "5b", CONTRACT, "commits-per-node", Caveat("not-replicated")),
+    ("a transaction writes two keys", "6a", CONTRACT, "stores-one-key", NotDone("missing-write")),
+    ("a key has two writes", "6a", CONTRACT, "first-write-stays", NotDone("missing-write")),
+    ("old keys are read again", "6a", CONTRACT, "evicts", NotDone("missing-write")),
+    ("a write reaches the other node", "6b", CONTRACT, "keeps-to-itself", NotDone("not-replicated")),
+    ("both keys reach it", "6b", CONTRACT, "replicates-one-key", NotDone("not-replicated")),
+    ("the second write reaches it", "6b", CONTRACT, "replica-keeps-first", NotDone("not-replicated")),
+    ("the other node overwrites", "6c", CONTRACT, "name-decides", Caveat("probe-miss")),
 ];
 
 /// Returns the result of the challenge, unless it is the expected one.
@@ -74,11 +74,10 @@ fn wrong_result((_, challenge, node, variant, keeps): Row, seed: u64) -> Option<
     let result = serde_json::from_str::<Value>(&text).expect(&text)[0].take();
     let schedule: Value = serde_json::from_str(&sandbox.kept("schedule.json")).unwrap();
 
-    let has = |key: &str, part: &str| result[key].to_string().contains(part);
     let is_kept = match keeps {
         Done => code == Some(0) && result["caveat"].is_null(),
-        Caveat(part) => code == Some(0) && has("caveat", part),
-        NotDone(part) => code == Some(1) && has("why", part),
+        Caveat(name) => code == Some(0) && result["findings"][0] == name,
+        NotDone(name) => code == Some(1) && result["findings"][0] == name,
         NotDoneAtOnce => code == Some(1) && schedule["time-limit"] == 1.0,
     };
     (!is_kept).then_some(result)
