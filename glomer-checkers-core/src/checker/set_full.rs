@@ -504,13 +504,17 @@ fn never_read<Op, Output, E: Clone + Into<Edn>>(
         1 => "the only added value is not in the last reads".to_owned(),
         count => format!("none of the {count} added values is in the last reads"),
     };
-    let reason = Name::LostValue.reason(headline);
     let known = elements
         .iter()
         .filter_map(|element| Some((element.known?.at, element)));
     let Some((known, element)) = known.min_by_key(|(at, _)| *at) else {
-        return Some(reason.because("None was acknowledged or returned.", []));
+        return Some(
+            Name::Inconclusive
+                .reason(headline)
+                .because("None was acknowledged or returned.", []),
+        );
     };
+    let reason = Name::LostValue.reason(headline);
     let Some(operation) = ended_at(history, known) else {
         return Some(reason);
     };

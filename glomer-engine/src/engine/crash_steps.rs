@@ -44,7 +44,14 @@ impl Engine {
     /// Checks the history, and returns the next phase. The run continues only if there are reads to
     /// retry, nodes to probe or replies to wait for.
     pub(super) fn close_history(&mut self, now: Duration) -> Phase {
-        if self.plan.asks == Asks::Nothing || self.lacks_a_function() {
+        if self.plan.asks == Asks::Nothing {
+            // The run does not wait, so a reply that has not come by now counts as missing.
+            if self.lacks_replies() {
+                self.epilogue.unanswered = self.replies.unanswered();
+            }
+            return Phase::Over;
+        }
+        if self.lacks_a_function() {
             return Phase::Over;
         }
         let verdict = self.workload.check(Vec::new());
@@ -112,11 +119,11 @@ impl Engine {
     }
 
     fn needs_replies(&self) -> bool {
-        self.plan.asks == Asks::Probes
-            && self.status.ok > 0
-            && !self.is_refuted()
-            && self.replies.has_overdue()
-            && !self.epilogue.has_outside_loss
+        self.plan.asks == Asks::Probes && !self.is_refuted() && self.lacks_replies()
+    }
+
+    fn lacks_replies(&self) -> bool {
+        self.status.ok > 0 && self.replies.has_overdue() && !self.epilogue.has_outside_loss
     }
 
     /// Injects or ends the failure that a step needs.

@@ -249,6 +249,11 @@ impl Shortfall {
         }
     }
 
+    /// Returns the sentence that ends a command. `subject` is what fails, such as "search".
+    pub fn sentence(&self, subject: &str) -> String {
+        format!("The {subject} fails because {self} [{}].", self.name())
+    }
+
     /// Returns the stable name.
     pub(crate) fn name(&self) -> Name {
         match self {
@@ -279,7 +284,7 @@ impl fmt::Display for Shortfall {
             ),
             Shortfall::NoValidRun => f.write_str("no run was valid, so the test is inconclusive"),
             Shortfall::IdleFault(text) => f.write_str(text),
-            Shortfall::Denied(name, text) => write!(f, "the caveat `{name}` is denied: {text}"),
+            Shortfall::Denied(_, text) => write!(f, "a caveat is denied: {text}"),
             Shortfall::Unreached(cases) => write!(
                 f,
                 "no run reached {}, which `sometimes` demands; add seeds, time or faults, or name the case in \

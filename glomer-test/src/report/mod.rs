@@ -21,7 +21,7 @@ use crate::case::rules::ErrorRule;
 use crate::checks::finding::{Finding, Kind};
 use crate::explanation::words::errors::{panicked, without_backtraces};
 use crate::inquiry::Inquiry;
-use crate::judge::{Ending, Trial};
+use crate::judge::{Ending, Shortfall, Trial};
 use crate::printable::quoted;
 
 /// Width of the results in an explanation.
@@ -78,6 +78,18 @@ impl Report {
         }
         report.results.close_map();
         report
+    }
+
+    /// Returns the denied caveat about all runs together that makes this run unknown if it is the only one.
+    pub fn denied_alone(&self) -> Option<Shortfall> {
+        let (_, shortfall) = Summary::from_run(self).verdict();
+        shortfall.filter(|shortfall| matches!(shortfall, Shortfall::Denied(..)))
+    }
+
+    /// Returns how a command ends that has only this run.
+    pub fn ending_alone(&self) -> Ending {
+        self.denied_alone()
+            .map_or(self.ending(), |_| Ending::Unknown)
     }
 
     /// Describes a finding of the run in a few words.

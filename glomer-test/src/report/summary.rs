@@ -528,15 +528,16 @@ impl Summary {
         Some(name.after(&text))
     }
 
-    /// Returns the names of what failed the runs, and of their caveats.
+    /// Returns the names of what failed the runs, and of their caveats and warnings.
     pub fn findings(&self) -> BTreeSet<Name> {
         let shortfall = self.verdict().1.map(|shortfall| shortfall.name());
-        let caveats = self.all_caveats().map(|(name, _)| name);
+        let together = self.tally.caveats().map(|caveat| caveat.name);
         self.failed_by
             .iter()
             .copied()
             .chain(shortfall)
-            .chain(caveats)
+            .chain(self.caveat_names())
+            .chain(together)
             .collect()
     }
 

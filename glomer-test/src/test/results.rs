@@ -182,7 +182,7 @@ impl Tests {
             assert!(shortfall != Shortfall::NoValidRun, "{shortfall}: {self}");
             let evidence = self.evidence();
             fail(
-                &format!("The test fails because {shortfall}.\n{self}\n{evidence}"),
+                &format!("{}\n{self}\n{evidence}", shortfall.sentence("test")),
                 None,
             );
         }

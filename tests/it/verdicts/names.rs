@@ -58,11 +58,15 @@ fn a_denied_caveat_fails_the_run_its_smallest_run_and_their_replays() {
 #[test]
 fn a_denied_caveat_about_all_runs_makes_them_unknown() {
     for (deny, expected) in [("late", 0), ("idle-fault", 2), ("caveats", 2)] {
-        let (_, code, text) = test(
+        let (sandbox, code, text) = test(
             "pass",
             &format!("{COUNTER} --nemesis wipe --nemesis-interval 1000 --spare n0 --deny {deny}"),
         );
         assert_eq!(code, Some(expected), "{deny}: {text}");
+        assert_eq!(text.contains("Valid, but"), expected == 0, "{text}");
+        for command in ["explain", "check store/latest"] {
+            assert_eq!(sandbox.glomer(command).0, code, "{deny}: {command}");
+        }
     }
 }
 
@@ -86,11 +90,22 @@ fn an_inconclusive_run_is_unknown_however_it_was_requested() {
     let refuses = r#"reply.update(type="error", code=11)"#;
     for (mistake, options) in [("pass", "--rate 0"), (refuses, "--rate 5 --probes false")] {
         for runs in ["", "--runs 1", "--runs 4"] {
-            let options = format!("-w unique-ids --node-count 1 --time-limit 2 {options} {runs}");
+            let options = format!("-w echo --node-count 1 --time-limit 2 {options} {runs}");
             let (_, code, text) = test(mistake, &options);
             assert_eq!(code, Some(2), "{options}: {text}");
         }
     }
+}
+
+#[test]
+fn a_value_that_was_never_acknowledged_is_not_lost() {
+    let mistake =
+        r#"total = []; reply.update({"type": "error", "code": 0} if kind == "add" else {})"#;
+    let options = "-w g-set --node-count 1 --time-limit 3 --probes false --no-shrink";
+    let (sandbox, code, text) = test(mistake, options);
+    assert_eq!(code, Some(2), "{text}");
+    let findings = sandbox.results()["findings"].to_string();
+    assert!(!findings.contains("lost-value"), "{findings}");
 }
 
 #[test]

@@ -19,7 +19,7 @@ use glomer_test::internal::stored::save::HISTORIES;
 
 use super::{Args, page, shown};
 use crate::command::stored::{self, settings};
-use crate::command::terminal::brief::Paint;
+use crate::command::terminal::brief::{Paint, print_denial};
 use crate::command::terminal::layout::{print, print_error};
 use crate::drivers::terminal;
 
@@ -84,9 +84,12 @@ pub(super) fn check(dir: &Path, report: &Report, args: &Args) -> io::Result<Exit
             print_error(text);
         }
     }
+    print_denial(report);
     if is_for_person {
         Paint::for_stdout().print_closing(report)?;
-    } else if let Some(caveat) = &results.caveat {
+    } else if let Some(caveat) = &results.caveat
+        && report.ending_alone() == Ending::Valid
+    {
         print_error(&Ending::Valid.closing(Some(caveat), Reader::Script));
     }
     if let Some(into) = &args.report {
@@ -95,7 +98,7 @@ pub(super) fn check(dir: &Path, report: &Report, args: &Args) -> io::Result<Exit
             page::write_run(into, dir, report)?.display()
         ));
     }
-    Ok(report.ending().exit_code())
+    Ok(report.ending_alone().exit_code())
 }
 
 /// Returns whether the file is the history of a run that ended before its final phase was over.

@@ -18,7 +18,7 @@ use glomer_test::internal::stored::steps::DATA as STEPS;
 
 use crate::command::stored::page::PageOf;
 use crate::command::stored::{self, StoredRun, has_related};
-use crate::command::terminal::brief::{Paint, brief};
+use crate::command::terminal::brief::{Paint, brief, print_denial};
 use crate::command::terminal::layout::{self, print, print_error};
 use crate::command::terminal::shell::{shell_command, this_program};
 use crate::command::test::saving;
@@ -80,7 +80,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     }
     let (run, page) = read(&args.dir, args.workload.as_deref(), workloads)?;
     let report = run.report;
-    let ending = report.ending();
+    let ending = report.ending_alone();
     if args.json {
         terminal::print(&serde_json::to_string(&report.results.map)?)?;
         return Ok(ending.exit_code());
@@ -134,6 +134,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
             command,
         ))?;
     }
+    print_denial(&report);
     paint.print_closing(&report)?;
     if let Some(page) = page {
         print_error(&format!("Full report: {}", page.display()));

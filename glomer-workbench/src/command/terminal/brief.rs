@@ -12,7 +12,7 @@ use glomer_test::internal::judge::ending::{Ending, Reader};
 use glomer_test::internal::report::Report;
 use glomer_test::internal::report::blocks::{Block, Blocks};
 
-use super::layout::{print, print_styled};
+use super::layout::{print, print_error, print_styled};
 
 /// Styles for text on standard output. Without a terminal, or if the user turned colors off, the
 /// text stays plain.
@@ -56,7 +56,7 @@ impl Paint {
 
     /// Prints the last line of a run, in the color of its verdict.
     pub(crate) fn print_closing(self, report: &Report) -> io::Result<()> {
-        self.print_verdict(report.ending(), report.results.caveat.as_deref())
+        self.print_verdict(report.ending_alone(), report.results.caveat.as_deref())
     }
 
     /// Prints the last line for an ending. `caveat` is what a valid verdict would hide.
@@ -68,6 +68,13 @@ impl Paint {
         };
         let style = Style::new().bold().fg_color(Some(color.into()));
         self.print(style, &ending.closing(caveat, self.reader))
+    }
+}
+
+/// Says why a valid run fails the command, if it is the only run.
+pub(crate) fn print_denial(report: &Report) {
+    if let Some(denied) = report.denied_alone() {
+        print_error(&denied.sentence("run"));
     }
 }
 

@@ -202,7 +202,7 @@ impl Printer<'_> {
         let Some((shortfall, inquiry)) = shown? else {
             return Ok(());
         };
-        let mut lines = vec![format!("\nThe search fails because {shortfall}.")];
+        let mut lines = vec![format!("\n{}", shortfall.sentence("search"))];
         if let Some(mut report) = inquiry.map(Report::new) {
             let (dir, _) = job.store(&mut report)?;
             self.needs_advice |= job.may_speak_another_workload(&report);

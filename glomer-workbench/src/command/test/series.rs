@@ -4,7 +4,7 @@ use std::io;
 
 use glomer_test::internal::case::NEIGHBOURS;
 use glomer_test::internal::inquiry::Detail;
-use glomer_test::internal::judge::{Ending, Shortfall};
+use glomer_test::internal::judge::Ending;
 use glomer_test::internal::report::blocks::Blocks;
 use glomer_test::internal::report::summary::Summary;
 use glomer_test::internal::search::{Event, Investigation, Seeds};
@@ -14,7 +14,7 @@ use super::output::show;
 use super::saving::Saver;
 use super::seeds::while_wanted;
 use crate::command::options::Selection;
-use crate::command::terminal::brief::Paint;
+use crate::command::terminal::brief::{Paint, print_denial};
 use crate::command::terminal::layout::{print_error, print_error_blocks};
 use crate::drivers::NodeKind;
 
@@ -26,6 +26,7 @@ pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Re
     search.detail = Detail::States;
     let mut series = Series {
         saver: Saver::new(job),
+        is_alone: !selection.is_series(),
         // A search draws settings that its seed alone does not reproduce, and remote nodes keep the
         // data of a run.
         prints_command: selection.is_series()
@@ -42,19 +43,10 @@ pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Re
     if selection.is_series() {
         print_error(&summary);
         if let (_, Some(shortfall)) = summary.verdict() {
-            print_error(&format!("The series fails because {shortfall}."));
+            print_error(&shortfall.sentence("search"));
         }
         if let (Ending::Valid, Some(warning)) = (summary.ending(), summary.unreached_cases()) {
             print_error(&format!("Warning: {warning}"));
-        }
-    }
-    // A single run has printed its own verdict, and only a denied caveat can change that.
-    if let (ending, Some(denied @ Shortfall::Denied(..))) = summary.verdict()
-        && !selection.is_series()
-    {
-        print_error(&format!("The run fails because {denied}."));
-        if !job.output.json {
-            Paint::for_stdout().print_verdict(ending, None)?;
         }
     }
     if summary.total() > 1 && summary.ending() == Ending::Valid {
@@ -84,6 +76,7 @@ fn before_arguments(job: &Job<'_>) -> &'static str {
 
 struct Series<'a> {
     saver: Saver<'a>,
+    is_alone: bool,
     /// Whether each run ends with the whole command that reproduces it, and not only with its seed.
     prints_command: bool,
 }
@@ -108,8 +101,16 @@ impl Series<'_> {
         show(output, run.index, &run.report, progress)?;
         // A failure closes after shrinking, since the smallest run has the better explanation.
         self.saver.is_explained = !output.json && run.report.ending() == Ending::Valid;
+        if self.is_alone {
+            print_denial(&run.report);
+        }
         if self.saver.is_explained {
-            Paint::for_stdout().print_closing(&run.report)?;
+            let ending = if self.is_alone {
+                run.report.ending_alone()
+            } else {
+                Ending::Valid
+            };
+            Paint::for_stdout().print_verdict(ending, run.report.results.caveat.as_deref())?;
         }
         Ok(())
     }
