@@ -147,6 +147,7 @@ pub mod __private {
     pub use crate::__has_cells as has_cells;
     pub use crate::__reads as reads;
     pub use crate::HasPart;
+    pub use crate::context::awaiting::Awaited;
     pub use crate::context::task::{ReturnsUnit, StateOrShared, StateTask};
     pub use crate::dispatch::{Call, Tick, log_failure, send_reply, send_result};
     pub use crate::hooks::{AnyText, Show};

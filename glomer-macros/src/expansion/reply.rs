@@ -77,8 +77,8 @@ fn check(reply: &Type, options: &Options, errors: &mut Errors) -> bool {
         None if types::is_not_a_map(reply) => errors.at(
             reply,
             format!(
-                "a reply has named fields, but `{}` has none: name a field for it, \
-                 `#[handler(\"{}\", reply = \"value\")]`",
+                "a reply has named fields, but `{}` has none: name the field that the protocol has for it, \
+                 `#[handler(\"{}\", reply = \"…\")]`",
                 show(reply),
                 options.wire_type
             ),

@@ -41,7 +41,7 @@ const _: () = {
 }
 
 ::core::compile_error! {
-    "a reply has named fields, but `u64` has none: name a field for it, `#[handler(\"broadcast_ok\", reply = \"value\")]`"
+    "a reply has named fields, but `u64` has none: name the field that the protocol has for it, `#[handler(\"broadcast_ok\", reply = \"…\")]`"
 }
 
 fn pair((a, b): (u64, u64)) {}

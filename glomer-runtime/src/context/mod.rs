@@ -1,5 +1,6 @@
 //! The API of handlers.
 
+pub(crate) mod awaiting;
 mod quorum;
 mod rpc;
 mod shared;
@@ -8,6 +9,7 @@ mod timer;
 use std::cell::OnceCell;
 use std::fmt;
 use std::future::{Future, poll_fn};
+use std::marker::PhantomData;
 use std::pin::{Pin, pin};
 use std::rc::Rc;
 use std::task::Poll;
@@ -34,6 +36,8 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_secs(1);
 ///
 /// Neither the context nor its futures are `Send`: they stay on the thread of the node.
 pub struct Context {
+    /// The compiler names this type if a thread captures the context.
+    thread: PhantomData<*const UseCxSpawnInsteadOfAThread>,
     pub(crate) core: Rc<Core>,
     /// The header of the current message.
     pub(crate) request: Rc<RequestHeader>,
@@ -42,6 +46,8 @@ pub struct Context {
     /// The context of another scope for the same message, which [`of`](Self::of) lends.
     other: OnceCell<Box<Context>>,
 }
+
+struct UseCxSpawnInsteadOfAThread;
 
 impl Clone for Context {
     fn clone(&self) -> Self {
@@ -62,6 +68,7 @@ impl fmt::Debug for Context {
 impl Context {
     pub(crate) fn new(core: Rc<Core>) -> Self {
         Self {
+            thread: PhantomData,
             core,
             request: Rc::default(),
             actor: Actor::at(WHOLE),
@@ -71,6 +78,7 @@ impl Context {
 
     fn with_actor(&self, actor: Actor) -> Self {
         Self {
+            thread: PhantomData,
             core: self.core.clone(),
             request: self.request.clone(),
             actor,

@@ -37,7 +37,12 @@ impl Context {
     /// }
     /// ```
     #[track_caller]
-    pub fn spawn<T, F: Future<Output = T> + ReturnsUnit<T> + 'static>(&self, future: F) {
+    pub fn spawn<T, F>(&self, future: F)
+    where
+        // The compiler quotes the last of these lines if the future borrows.
+        F: Future<Output = T> + ReturnsUnit<T>,
+        F: 'static, // To use `cx` or the state in a task, call `cx.spawn_with`.
+    {
         let location = std::panic::Location::caller();
         let spawner = self.request.function.get();
         self.core.tasks.spawn(Task {

@@ -79,7 +79,7 @@ impl Case {
             denied.insert(Name::NodeError);
         }
         if !rules.is_lenient {
-            denied.extend([Name::DirtyWrite, Name::Unsupported]);
+            denied.extend([Name::DirtyWrite, Name::Unsupported, Name::MalformedReply]);
         }
         if !rules.tolerates_unknown {
             denied.insert(Name::NeverSucceeded);

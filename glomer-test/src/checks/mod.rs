@@ -20,8 +20,8 @@ use serde::{Deserialize, Serialize};
 use self::answers::Answers;
 pub(crate) use self::checkers::follows_power_loss;
 use self::finding::Finding;
-pub(crate) use self::symptom::Scope;
 pub use self::symptom::Symptom;
+pub(crate) use self::symptom::{Scope, name_of_rejection};
 use self::verdicts::Verdicts;
 use crate::case::rules::Denied;
 

@@ -33,6 +33,8 @@ pub struct Symptom {
     pub(crate) is_refused: bool,
     /// The code of that error if most tries got it, unless it says that the node waits for others.
     pub(crate) refusal: Option<Refusal>,
+    /// The name of the finding, if the node rejected that try or replied in the wrong form.
+    pub(crate) rejection: Option<Name>,
     /// When the run gave up the last try, if its client never did.
     pub(crate) given_up: Option<i64>,
     /// The write that each try lacked, as in [`Stuck`].
@@ -62,6 +64,16 @@ impl Refusal {
             is_defined: defined.is_some(),
         })
     }
+}
+
+/// Returns the name for an operation whose reply was malformed, or whose request the node rejected. A custom workload
+/// may expect rejections.
+pub(crate) fn name_of_rejection(invoked: &Op, completed: &Op, plan: &Plan) -> Option<Name> {
+    if Answer::fault_of_reply(completed).is_some() {
+        return Some(Name::MalformedReply);
+    }
+    let is_rejected = Answer::new(invoked, Some(completed)) == Answer::Rejected;
+    (is_rejected && !plan.workload.is_custom()).then_some(Name::Unsupported)
 }
 
 /// What a node is stuck on.
@@ -99,6 +111,9 @@ impl Symptom {
                 && last.completed.is_some_and(Answer::is_definite_error)
                 && log.holds_for_most_tries(Answer::is_definite_error),
             refusal: log.refusal(),
+            rejection: last
+                .completed
+                .and_then(|end| name_of_rejection(last.invoked, end, plan)),
             given_up,
             lacks: stuck.lacks.clone(),
             writes: stuck.writes.clone(),
@@ -107,7 +122,11 @@ impl Symptom {
     }
 
     pub(crate) fn name_of_all(symptoms: &[Symptom]) -> Name {
-        if symptoms.iter().all(|symptom| symptom.scope == Scope::Write) {
+        if let Some(name) = symptoms[0].rejection
+            && symptoms.iter().all(|symptom| symptom.rejection.is_some())
+        {
+            name
+        } else if symptoms.iter().all(|symptom| symptom.scope == Scope::Write) {
             Name::MissingWrite
         } else {
             Name::Stuck

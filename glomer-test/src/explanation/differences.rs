@@ -16,7 +16,11 @@ pub(super) fn between(states: &[&str]) -> Vec<(String, Vec<String>)> {
 
 /// Returns each path at which the strings differ, with the value that each string has there.
 fn differences(path: &str, texts: &[&str], depth: usize) -> Vec<(String, Vec<String>)> {
-    if texts.iter().all(|text| *text == texts[0]) {
+    let first = sorted(texts[0], 2 * depth);
+    if texts
+        .iter()
+        .all(|text| *text == texts[0] || sorted(text, 2 * depth) == first)
+    {
         return Vec::new();
     }
     let groups: Option<Vec<Group<'_>>> = texts.iter().map(|text| Group::parse(text)).collect();
@@ -49,6 +53,28 @@ fn differences(path: &str, texts: &[&str], depth: usize) -> Vec<(String, Vec<Str
         differences(&joined(path, name), &values, depth - 1)
     };
     fields[0].iter().enumerate().flat_map(of_field).collect()
+}
+
+/// Returns a text with the items of its maps and sets in order, because equal hash tables print theirs in any.
+fn sorted(text: &str, depth: usize) -> String {
+    if depth == 0 || !text.contains('{') {
+        return text.to_owned();
+    }
+    if let Some([key, _, ..]) = split(text, b':').as_deref() {
+        return format!("{key}:{}", sorted(text[key.len() + 1..].trim(), depth - 1));
+    }
+    let Some(group) = Group::parse(text) else {
+        return text.to_owned();
+    };
+    let mut items: Vec<String> = group
+        .items
+        .iter()
+        .map(|item| sorted(item, depth - 1))
+        .collect();
+    if group.start == "{" {
+        items.sort();
+    }
+    [group.start, &items.join(","), group.end].concat()
 }
 
 /// Returns a state with all its fields, but with only the first item of each long collection. Returns `None` if its

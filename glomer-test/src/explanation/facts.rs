@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::Op;
-use glomer_checkers_core::internal::{Sentence, Subject, Topic};
+use glomer_checkers_core::internal::{Name, Sentence, Subject, Topic};
 use glomer_checkers_core::verdict::Carried;
 use glomer_engine::internal::drivers::run::Incident;
 use glomer_engine::internal::drivers::unhandled::ErrorEvent;
@@ -18,6 +18,7 @@ use glomer_engine::internal::engine::loops::Loop;
 use glomer_engine::internal::engine::shortcuts::Shortcuts;
 use glomer_engine::internal::engine::stderr::Panic;
 use glomer_runtime::driver::is_client;
+use glomer_runtime::internal::SourceFunction;
 
 use super::experiments::{Cause, RestartChanges, TurnLog};
 use super::index::store_calls::StoreCall;
@@ -33,10 +34,23 @@ pub(crate) enum Fact<'a> {
     Suspect(Suspect<'a>),
 }
 
+impl Fact<'_> {
+    /// Returns the field's name for the bug that the fact shows.
+    pub(super) fn cause(&self) -> Option<Name> {
+        match self {
+            Fact::Evidence(Evidence::Overwrite(_)) => Some(Name::LostUpdate),
+            Fact::Evidence(Evidence::Loop(_)) => Some(Name::MessageLoop),
+            Fact::Suspect(Suspect::StaleReads(_)) => Some(Name::StaleRead),
+            _ => None,
+        }
+    }
+}
+
 /// What the record says about the failing operation or turn.
 pub(crate) enum Evidence<'a> {
     /// An answer of `seq-kv` during the wrong read, in a run that allows no experiment.
     StaleRead(StaleRead),
+    Overwrite(Box<Overwrite>),
     /// The run ended by crashing all nodes at this time.
     FinalCrash(i64, &'a Epilogue),
     KillOfAll,
@@ -171,6 +185,7 @@ impl Evidence<'_> {
     pub(super) fn marked(&self) -> Vec<u64> {
         match self {
             Evidence::StaleRead(read) => vec![read.message],
+            Evidence::Overwrite(found) => vec![found.write.request_id, found.replaced.request_id],
             Evidence::ErrorInTurn(event, _) => vec![event.id],
             Evidence::LastMessages(_, events) => events.iter().map(|event| event.id).collect(),
             Evidence::Path(path) => path.messages.clone(),
@@ -282,6 +297,15 @@ pub(crate) struct StaleRead {
     pub(super) latest: Edn,
     /// Whether the node then read the latest value of the key.
     pub(super) is_superseded: bool,
+}
+
+/// A `write` that replaced another value than the one that its node had read.
+pub(crate) struct Overwrite {
+    pub(super) read: StoreCall,
+    pub(super) replaced: StoreCall,
+    pub(super) write: StoreCall,
+    /// The function that sent the `write`.
+    pub(super) function: Option<SourceFunction>,
 }
 
 /// A `write` or `cas` whose second delivery changed the store, or the reply that the node got.

@@ -27,7 +27,7 @@ use std::collections::BTreeSet;
 use std::fmt::{self, Write};
 
 use glomer_checkers_core::edn::Edn;
-use glomer_checkers_core::internal::{Prominence, ReasonExt, Subject, shortened};
+use glomer_checkers_core::internal::{Name, Prominence, ReasonExt, Subject, shortened};
 use glomer_checkers_core::verdict::{Reason, Validity, Verdict};
 use glomer_engine::faults::MessageChange;
 use glomer_engine::faults::plan::Plan;
@@ -73,6 +73,11 @@ pub struct Explanation {
     pub decisive: usize,
     /// Whether the first reason says that all nodes were killed at once.
     pub(crate) names_kill_of_all: bool,
+    /// The name of the bug, if a fact of the decisive reason says more than the name of its finding.
+    cause: Option<Name>,
+    /// Whether the decisive reason is a handler that is still `todo!()`.
+    #[doc(hidden)]
+    pub is_unwritten: bool,
     /// The crashes that the reasons name.
     pub(crate) crashes: Vec<CrashEvent>,
     /// The message that a newer one overtook, if that reason names it.
@@ -122,6 +127,14 @@ impl Explanation {
         let index = Index::of_trial(trial, stuck);
         let drafts = collect::collect(trial, experiments, &index);
         let mut why = Explanation::from_drafts(drafts, experiments);
+        let is_of_errors = why
+            .decisive_reason()
+            .is_some_and(|reason| reason.finding() == Name::NodeError);
+        why.is_unwritten =
+            is_of_errors && collect::unwritten::reason(&trial.run, &trial.plan).is_some();
+        if let Some(Finding::EarlyEnd { panic: Some(_), .. }) = trial.failures().next() {
+            why.cause = Some(Name::LoggedPanic);
+        }
         why.is_first_whole = trial.run.explains_itself();
         if why.is_first_whole {
             why.leading = why.leading.max(1).min(why.reasons.len());
@@ -151,6 +164,31 @@ impl Explanation {
         self.reasons.get(self.decisive)
     }
 
+    /// Returns the most telling name for the failure. A `todo!()` needs none.
+    #[doc(hidden)]
+    pub fn lesson(&self) -> Option<Name> {
+        let name = self.cause.or(self.decisive_reason().map(Reason::finding));
+        name.filter(|_| !self.is_unwritten)
+    }
+
+    /// Returns whether the decisive reason has the faulty handler with its bug, so that no other event helps.
+    pub(crate) fn shows_bug(&self) -> bool {
+        self.is_unwritten || self.cause == Some(Name::LostUpdate)
+    }
+
+    /// Returns whether a further reason only follows from the decisive one.
+    fn follows(&self, further: &Reason) -> bool {
+        match (
+            self.decisive_reason().map(Reason::finding),
+            further.finding(),
+        ) {
+            (Some(Name::MalformedReply | Name::MissingReply | Name::Unsupported), _)
+            | (Some(Name::NodeError), Name::Stuck | Name::Unavailable)
+            | (_, Name::NeverSucceeded | Name::Inconclusive) => true,
+            _ => self.shows_bug(),
+        }
+    }
+
     fn from_drafts(drafts: Drafts<'_>, experiments: &Experiments) -> Explanation {
         let mut why = Explanation {
             leading: drafts.leading,
@@ -164,6 +202,9 @@ impl Explanation {
             let mut reason = draft.reason;
             for fact in &facts {
                 why.note(fact);
+                if position == drafts.decisive {
+                    why.cause = why.cause.or(fact.cause());
+                }
                 reason = with_fact(reason, fact, experiments);
             }
             reason = with_errors(reason, &errors);
@@ -262,7 +303,9 @@ impl Explanation {
     /// Returns the trails for the end of a failure. A trail of messages only repeats the turns, if these have states.
     pub(crate) fn main_trails(&self) -> impl Iterator<Item = &Trail> {
         let trails = self.trails.iter();
-        trails.filter(|trail| !self.turns.is_whole || trail.sight != Sight::Messages)
+        trails.filter(|trail| {
+            !self.shows_bug() && (!self.turns.is_whole || trail.sight != Sight::Messages)
+        })
     }
 
     /// Returns the text for the end of a failure: the main lines of the reasons up to the decisive one, and the
@@ -288,7 +331,8 @@ impl Explanation {
             });
         }
         let mut lines = vec![main.brief()];
-        lines.extend(new_kinds(shown, hidden).into_iter().map(also));
+        let further = new_kinds(shown, hidden).into_iter();
+        lines.extend(further.filter(|reason| !self.follows(reason)).map(also));
         lines.join("\n")
     }
 

@@ -350,6 +350,12 @@ impl Trial {
         !always_fails && !answers.is_rejected() && !self.misses_only_targets()
     }
 
+    /// Returns whether the reason suffices. The error of a handler that always fails has its source location.
+    pub(crate) fn is_obvious(&self) -> bool {
+        let always_fails = self.shows_only_errors() && !self.is_worth_keeping();
+        self.run.explains_itself() || always_fails && self.run.journal.faults().is_empty()
+    }
+
     /// Returns the target whose figure is the most important failure. No single event explains it.
     pub fn missed_target(&self) -> Option<&FailedCheck> {
         match self.failures().next()? {

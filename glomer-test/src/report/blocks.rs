@@ -2,13 +2,45 @@
 
 use std::fmt;
 
+use anstream::stream::RawStream;
+use anstream::{AutoStream, ColorChoice};
+use clap::builder::styling::{AnsiColor, Style};
+
 use crate::explanation::text::broken;
+use crate::printable::printable;
+
+/// What a verdict or a reason means to its reader. A terminal shows it as a colour.
+#[derive(Clone, Copy, Debug)]
+pub enum Tone {
+    /// All is well.
+    Success,
+    /// A caveat, or an unknown verdict.
+    Caveat,
+    /// A failure.
+    Failure,
+    /// A further heading.
+    Heading,
+}
+
+impl Tone {
+    fn style(self) -> Style {
+        let color = match self {
+            Tone::Success => AnsiColor::Green,
+            Tone::Caveat => AnsiColor::Yellow,
+            Tone::Failure => AnsiColor::Red,
+            Tone::Heading => return Style::new().bold(),
+        };
+        color.on_default().bold()
+    }
+}
 
 /// One or more lines.
 #[derive(Clone, Debug)]
 pub enum Block {
     /// Sentences, tables and diagrams. A line breaks after a word.
     Prose(String),
+    /// A line of prose that stands out.
+    Headline(Tone, String),
     /// An indented command, which stays one for a shell.
     Command(String),
     /// Rust code, whose chains of calls have hardly any spaces.
@@ -26,7 +58,7 @@ impl Block {
             lines.collect::<Vec<String>>().join("\n")
         };
         match self {
-            Block::Prose(text) => fitted(text, ' ', ""),
+            Block::Prose(text) | Block::Headline(_, text) => fitted(text, ' ', ""),
             // A space between quotes belongs to its word.
             Block::Command(command) if command.contains(['\'', '"']) => format!("  {command}"),
             Block::Command(command) => fitted(&format!("  {command}"), ' ', " \\"),
@@ -54,10 +86,36 @@ impl Blocks {
     /// Puts text before the first line of prose.
     #[must_use]
     pub fn after(mut self, start: &str) -> Blocks {
-        if let Some(Block::Prose(text)) = self.0.first_mut() {
+        if let Some(Block::Prose(text) | Block::Headline(_, text)) = self.0.first_mut() {
             text.insert_str(0, start);
         }
         self
+    }
+
+    /// Lets the first line of prose stand out.
+    #[must_use]
+    pub fn in_tone(mut self, tone: Tone) -> Blocks {
+        if let Some(Block::Prose(text)) = self.0.first() {
+            let mut parts = text.splitn(2, '\n').map(str::to_owned);
+            let first = parts.next().map(|line| Block::Headline(tone, line));
+            let blocks: Vec<Block> = first.into_iter().chain(parts.map(Block::Prose)).collect();
+            self.0.splice(..1, blocks);
+        }
+        self
+    }
+
+    /// Returns the lines for an output, in colour if it is a terminal and `NO_COLOR` allows that. No text of a node
+    /// can affect the terminal.
+    pub fn painted(&self, width: Option<usize>, output: &impl RawStream) -> String {
+        let is_colored = AutoStream::choice(output) != ColorChoice::Never;
+        let paint = |block: &Block| {
+            let style = match block {
+                Block::Headline(tone, _) if is_colored => tone.style(),
+                _ => Style::new(),
+            };
+            format!("{style}{}{style:#}", printable(&block.within(width)))
+        };
+        self.0.iter().map(paint).collect::<Vec<_>>().join("\n")
     }
 
     /// Returns the lines of all blocks, as [`Block::within`] does.

@@ -13,7 +13,7 @@ use crate::explanation::words::errors::errors_by_cause;
 use crate::inquiry::shrink::Smallest;
 use crate::judge::Ending;
 use crate::report::Report;
-use crate::report::blocks::{Block, Blocks};
+use crate::report::blocks::{Block, Blocks, Tone};
 use crate::report::diagram::Diagram;
 
 /// Number of rows up to which further messages fill a diagram.
@@ -25,8 +25,6 @@ const MAX_HEADLINE: usize = 200;
 /// Maximum number of figures of a checker that gives no reason.
 const MAX_FIGURES: usize = 12;
 
-const ONLY_CHECKS: &str = "No client operation is needed: Glomer's final checks show the failure.";
-
 /// A run that is not valid.
 #[derive(Debug)]
 pub struct Layout<'a> {
@@ -34,6 +32,8 @@ pub struct Layout<'a> {
     pub whole: &'a Report,
     /// The result of shrinking it, if any.
     pub smallest: Option<&'a Smallest<Report>>,
+    /// Whether the failure begins with the size of the smallest run. It helps no learner to find the bug.
+    pub shows_size: bool,
     /// The settings that the failure needs beyond those of Maelstrom's command, each in a few words.
     pub needed_load: &'a [String],
     /// The sentence that follows the messages which the diagram leaves out.
@@ -80,14 +80,15 @@ impl Layout<'_> {
 
     /// Returns all sections but the last one, which says what to do next.
     pub fn blocks(&self) -> Blocks {
+        let why = &self.shown().results.why;
         let paragraphs = [
-            Some(self.heading().into()),
+            (!why.is_unwritten).then(|| self.heading().into()),
             self.faults_and_diagram().map(with_short_lines),
-            Some(with_short_lines(self.turns().into())),
+            (!why.shows_bug()).then(|| with_short_lines(self.turns().into())),
             self.end_of_node().map(Blocks::from),
             self.figures().map(Blocks::from),
             Some(self.shown().inquiry.notes.join("\n").into()),
-            Some(with_short_lines(self.why().into())),
+            Some(with_short_lines(self.why().into()).in_tone(Tone::Failure)),
         ];
         let mut blocks = Blocks::default();
         for paragraph in paragraphs.into_iter().flatten() {
@@ -99,19 +100,14 @@ impl Layout<'_> {
     }
 
     fn heading(&self) -> String {
-        let size = self.smallest.map(|smallest| match smallest {
-            Ok(smallest) => format!("Smallest run: {}", smallest.brief()),
-            Err(not_shrunk) => not_shrunk.to_string(),
-        });
-        let run = &self.shown().run;
-        let has_only_checks = size.is_some()
-            && run.schedule.operations.is_empty()
-            && self
-                .shown()
-                .reasons()
-                .any(|reason| !reason.operations().is_empty());
-        let checks = has_only_checks.then(|| ONLY_CHECKS.to_owned());
-        let heading = [self.errors_of_whole_run(), size, checks, self.settings()];
+        let size = self
+            .smallest
+            .filter(|_| self.shows_size)
+            .map(|smallest| match smallest {
+                Ok(smallest) => format!("Smallest run: {}", smallest.brief()),
+                Err(not_shrunk) => not_shrunk.to_string(),
+            });
+        let heading = [self.errors_of_whole_run(), size, self.settings()];
         Vec::from_iter(heading.into_iter().flatten()).join("\n")
     }
 
@@ -124,10 +120,6 @@ impl Layout<'_> {
             settings.extend(shown.run.described_choices());
         } else if self.whole.case.draws {
             settings.push(format!("latency {} ms", millis(shown.plan.latency.mean())));
-        }
-        if self.whole.case.turn_latency.is_none() && !shown.fails_with_any_seed() {
-            let drawn = shown.case.turn_latency_of(&shown.plan);
-            settings.extend(drawn.map(|max| format!("turn latency up to {} ms", millis(max))));
         }
         if shown.shows_only_errors() && shown.run.journal.faults().is_empty() {
             settings.clear();
@@ -177,14 +169,19 @@ impl Layout<'_> {
     fn faults_and_diagram(&self) -> Option<Blocks> {
         let shown = self.shown();
         let has_order = shown.case.is_virtual() && !shown.fails_with_any_seed() && !shown.hangs();
-        if shown.run.explains_itself() || !has_order && shown.run.journal.faults().is_empty() {
+        if shown.is_obvious() || !has_order && shown.run.journal.faults().is_empty() {
             return None;
         }
 
         let mut diagram = Diagram::of(shown, self.width);
         // A failure that needs further clients may come from their equal ids.
         diagram.shows_client_ids = !self.needed_load.is_empty();
-        let is_drawn = has_order && !shown.results.why.turns.is_whole && diagram.adds_to_reason();
+        // Steps have the same messages. A run that examined too little has no event that leads to a bug.
+        let why = &shown.results.why;
+        let has_steps = why.turns.is_whole || !why.turns.is_empty();
+        let has_bug = shown.validity() == Validity::False || shown.run.problem.is_some();
+        let is_drawn =
+            has_order && has_bug && !has_steps && !why.shows_bug() && diagram.adds_to_reason();
         Some(if is_drawn {
             diagram.in_lines(DIAGRAM_ROWS, &self.way_to_all)
         } else {

@@ -193,9 +193,14 @@ impl Report {
         Some((why, problem.quoted_log().trim_end().to_owned()))
     }
 
-    /// Returns the warnings of the run, without those that only follow from its errors.
+    /// Returns the warnings of the run, without those that only repeat its reason, or follow from its errors.
     pub fn own_warnings(&self) -> &[String] {
-        if self.shows_only_errors() {
+        if matches!(
+            self.results.why.lesson(),
+            Some(Name::MalformedReply | Name::Unsupported)
+        ) {
+            &[]
+        } else if self.shows_only_errors() {
             &self.run.warnings
         } else {
             &self.results.warnings

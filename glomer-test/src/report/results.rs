@@ -235,6 +235,11 @@ pub fn messages_per_operation(run: &Run) -> Option<f64> {
     per_operation(run.journal.servers(), invocations(run))
 }
 
+/// Returns the bytes of their bodies per operation.
+pub fn bytes_per_operation(run: &Run) -> f64 {
+    run.journal.server_bytes() as f64 / invocations(run).max(1) as f64
+}
+
 fn invocations(run: &Run) -> usize {
     let ops = run.history.client_ops();
     ops.filter(|op| op.kind == OpType::Invoke).count()

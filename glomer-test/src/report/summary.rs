@@ -489,9 +489,9 @@ impl Summary {
 
     /// Returns the most important caveat or named warning of the runs. A challenge has fixed options, so caveats about
     /// these would not help.
-    pub fn caveat_of_challenge(&self) -> Option<String> {
+    pub fn caveat_of_challenge(&self) -> Option<(Name, String)> {
         let (name, runs) = self.caveats.first_key_value()?;
-        Some(name.after(&self.describe(runs)))
+        Some((*name, name.after(&self.describe(runs))))
     }
 
     /// Returns the names of the caveats and warnings of the runs.

@@ -21,7 +21,7 @@ use crate::explanation::without_backtraces;
 use crate::inquiry::shrink::{Shrunk, Smallest, is_complete};
 use crate::judge::Shortfall;
 use crate::printable::printable;
-use crate::report::blocks::{Block, Blocks};
+use crate::report::blocks::{Block, Blocks, Tone};
 use crate::report::diagram::Diagram;
 use crate::report::failure::{self, Layout};
 use crate::report::keep::KeptSchedule;
@@ -211,7 +211,7 @@ impl Tests {
         });
         let terminal = terminal_size_of(io::stderr()).map(|(Width(columns), _)| columns.into());
         let describe = |width| self.failure(whole, smallest, &report, width);
-        let fitted = terminal.map(|width| describe(width).within(Some(width)));
+        let fitted = terminal.map(|width| describe(width).painted(Some(width), &io::stderr()));
         (describe(WIDTH).to_string(), fitted)
     }
 
@@ -249,12 +249,13 @@ impl Tests {
         let layout = Layout {
             whole,
             smallest,
+            shows_size: true,
             needed_load: &[],
             way_to_all: way_to_all.into(),
             width,
         };
 
-        text.push(self.heading(whole).trim_end_matches('\n'));
+        text.push(Blocks::from(self.heading(whole).trim_end_matches('\n')).in_tone(Tone::Failure));
         text.push(layout.blocks());
         let command = command_for(whole.seed);
         text.0.push(Block::Whole(format!(
@@ -328,7 +329,7 @@ fn fail(text: &str, fitted: Option<&str>) -> ! {
     eprintln!(
         "\nthread '{name}' panicked at {}:\n{}",
         Location::caller(),
-        printable(fitted.unwrap_or(text))
+        fitted.map_or_else(|| printable(text), str::to_owned)
     );
     panic::resume_unwind(Box::new(printable(text)))
 }

@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use glomer_engine::internal::drivers::slowness::Observation;
 use glomer_engine::internal::engine::{Engine, Status};
 use glomer_test::internal::inquiry::locked;
+use glomer_test::internal::printable;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 
 use super::terminal::print_error;
@@ -26,6 +27,8 @@ pub struct Progress {
     follower: Option<RunFollower>,
     /// Whether any run of the command has been described as slow.
     has_shown_slow_run: Arc<AtomicBool>,
+    /// Whether the user knows that a handler blocks its thread.
+    has_shown_blocking: Arc<AtomicBool>,
     /// Whether the run belongs to a challenge, which has a fixed load, and sums up the warnings of its runs.
     is_of_challenge: bool,
     /// The messages of a run that may not count.
@@ -56,7 +59,9 @@ impl Progress {
             ProgressDrawTarget::stderr()
         };
         let bar = ProgressBar::with_draw_target(None, target);
-        bar.set_style(ProgressStyle::with_template("{wide_msg}").expect("the template is right"));
+        bar.set_style(
+            ProgressStyle::with_template("{prefix}{wide_msg}").expect("the template is right"),
+        );
         Progress {
             bar,
             quiet,
@@ -65,6 +70,7 @@ impl Progress {
             rate: 0.0,
             follower: None,
             has_shown_slow_run: Arc::default(),
+            has_shown_blocking: Arc::default(),
             is_of_challenge: false,
             held: Arc::default(),
         }
@@ -74,6 +80,7 @@ impl Progress {
     pub(crate) fn for_part_of_challenge(&self) -> Progress {
         Progress {
             has_shown_slow_run: Arc::clone(&self.has_shown_slow_run),
+            has_shown_blocking: Arc::clone(&self.has_shown_blocking),
             is_of_challenge: true,
             ..Progress::new(self.quiet)
         }
@@ -102,6 +109,7 @@ impl Progress {
             rate: 0.0,
             follower: None,
             has_shown_slow_run: Arc::clone(&self.has_shown_slow_run),
+            has_shown_blocking: Arc::clone(&self.has_shown_blocking),
             is_of_challenge: self.is_of_challenge,
             held: Arc::clone(&self.held),
         }
@@ -143,10 +151,27 @@ impl Progress {
         }
     }
 
+    /// Begins the line with what all following activities are about.
+    pub(crate) fn set_subject(&self, subject: String) {
+        self.bar.set_prefix(printable(&subject));
+    }
+
+    /// Lets `print` write above the line.
+    pub(crate) fn above(&self, print: impl FnOnce()) {
+        self.bar.suspend(print);
+    }
+
     /// Prints a message, unless the progress is quiet.
     pub fn print(&self, text: &str) {
         if !self.quiet {
             self.print_always(text);
+        }
+    }
+
+    /// Prints what a terminal has in its progress line. CI may end a test before it has explained its failure.
+    pub(crate) fn print_to_log(&self, text: &str) {
+        if !self.is_live() && !self.is_of_challenge {
+            self.print(text);
         }
     }
 
@@ -180,6 +205,10 @@ impl Progress {
 
     /// Describes the first slow run, and an interrupted one. Of parallel runs, only slow ones are worth that.
     pub(super) fn observe(&self, observation: &Observation, is_interrupted: bool) {
+        // The messages of such a run do not explain its speed.
+        if self.has_shown_blocking.load(Ordering::Relaxed) {
+            return;
+        }
         let text =
             || format!("{observation} If the nodes must work like that, use `--clock real`.");
         if is_interrupted {
@@ -190,6 +219,13 @@ impl Progress {
             }
         } else if observation.is_slow() && !self.has_shown_slow_run.swap(true, Ordering::Relaxed) {
             self.print_before_wait(&text());
+        }
+    }
+
+    /// Says that handlers wait in real time, unless that is known.
+    pub(crate) fn warn_of_blocking(&self, warning: &str) {
+        if !self.has_shown_blocking.swap(true, Ordering::Relaxed) {
+            self.print_before_wait(warning);
         }
     }
 

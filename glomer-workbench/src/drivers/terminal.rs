@@ -1,11 +1,11 @@
-//! Output to the user. All text passes through [`printable`], so only [`print_styled`] can affect the terminal.
+//! Output to the user. All text passes through [`printable`], so only the tones of [`Blocks`] can affect the terminal.
 
 use std::fmt::Display;
 use std::io::{self, Write};
 use std::os::fd::AsFd;
 
-use clap::builder::styling::Style;
 use glomer_test::internal::printable;
+use glomer_test::internal::report::blocks::Blocks;
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
 
 /// Returns whether the reader of standard output is gone. A search may write nothing for hours.
@@ -24,15 +24,15 @@ pub(crate) fn is_output_closed() -> bool {
 /// # Errors
 /// If the line cannot be written. A reader that closed the pipe is not an error.
 pub fn print(line: &str) -> io::Result<()> {
-    print_styled(line, Style::new())
+    print_blocks(&line.into(), None)
 }
 
-/// Writes a line to standard output in a style.
+/// Writes blocks to standard output, in lines of this width.
 ///
 /// # Errors
 /// See [`print()`].
-pub fn print_styled(line: &str, style: Style) -> io::Result<()> {
-    let line = format!("{style}{}{style:#}\n", printable(line));
+pub(crate) fn print_blocks(blocks: &Blocks, width: Option<usize>) -> io::Result<()> {
+    let line = blocks.painted(width, &io::stdout()) + "\n";
     match io::stdout().write_all(line.as_bytes()) {
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
         written => written,
@@ -41,7 +41,12 @@ pub fn print_styled(line: &str, style: Style) -> io::Result<()> {
 
 /// Writes a line to standard error, and ignores a failure to write.
 pub fn print_error(text: &impl Display) {
-    let _ = writeln!(io::stderr(), "{}", printable(&text.to_string()));
+    print_error_blocks(&text.to_string().into(), None);
+}
+
+/// The same for blocks, in lines of this width.
+pub(crate) fn print_error_blocks(blocks: &Blocks, width: Option<usize>) {
+    let _ = writeln!(io::stderr(), "{}", blocks.painted(width, &io::stderr()));
 }
 
 /// Writes a question to standard error, and returns the line that the user types.

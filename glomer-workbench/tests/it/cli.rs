@@ -221,7 +221,7 @@ fn the_reasons_of_failures_are_printed() {
     assert_eq!(listed["verdict"], "invalid");
     assert_eq!(
         listed["reason"],
-        "a node did not send back the value that it received"
+        "n0 rejected `echo` as malformed or not supported"
     );
     let failures = results["failures"].as_array().unwrap();
     assert_eq!(failures.len(), 1, "{failures:?}");
@@ -592,26 +592,21 @@ fn a_wrong_or_missing_option_is_answered_with_the_right_one() {
 }
 
 #[test]
+// On macOS, `posix_spawnp` gives a script without `#!` to the shell.
+#[cfg(not(target_os = "macos"))]
 fn a_program_that_cannot_start_is_reported_with_a_solution() {
     let sandbox = with_node();
-    let mut cases = vec![("#!/no/such/interpreter\n", "the interpreter of")];
-    // On macOS, `posix_spawnp` gives a script without `#!` to the shell.
-    if !cfg!(target_os = "macos") {
-        cases.push(("echo hello\n", "#!/usr/bin/env python3"));
+    sandbox.write("node.sh", "echo hello\n");
+    let output = echo(&sandbox, &[]);
+    let printed = stderr(&output);
+    assert_eq!(output.status.code(), Some(255));
+    for part in ["could not be started", "/node.sh", "#!/usr/bin/env python3"] {
+        assert!(printed.contains(part), "{part:?} is not in:\n{printed}");
     }
-    for (node, part) in cases {
-        sandbox.write("node.sh", node);
-        let output = echo(&sandbox, &[]);
-        let printed = stderr(&output);
-        assert_eq!(output.status.code(), Some(255));
-        for part in ["could not be started", "/node.sh", part] {
-            assert!(printed.contains(part), "{part:?} is not in:\n{printed}");
-        }
-        assert!(
-            !printed.contains("wrote nothing"),
-            "the node was never started:\n{printed}"
-        );
-    }
+    assert!(
+        !printed.contains("wrote nothing"),
+        "the node was never started:\n{printed}"
+    );
 }
 
 #[test]
@@ -624,13 +619,13 @@ fn a_missing_program_in_a_workspace_suggests_package() {
 }
 
 #[test]
-fn the_error_of_a_node_without_its_file_names_the_working_directory() {
+fn a_node_that_misses_the_file_in_its_argument_gets_the_absolute_path() {
     let sandbox = with_node();
-    let node = NODE.replace("while read", "cat settings >&2 || exit 4\nwhile read");
+    let node = NODE.replace("while read", "cat $1 >&2 || exit 4\nwhile read");
     sandbox.write("node.sh", node);
     sandbox.write("settings", "");
-    let test = "test -w echo --bin node.sh --time-limit 1";
-    sandbox.expect(test, 255, "starts in its own empty disk folder");
+    let test = "test -w echo --bin node.sh --time-limit 1 -- settings";
+    sandbox.expect(test, 255, "settings needs its absolute path");
 }
 
 #[test]

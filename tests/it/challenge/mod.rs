@@ -2,6 +2,7 @@
 
 mod contract;
 mod extra_runs;
+mod lessons;
 mod loops;
 mod slow;
 mod worst_cases;

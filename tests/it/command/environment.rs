@@ -67,17 +67,6 @@ fn each_run_has_an_empty_directory_that_survives_kills() {
     }
 }
 
-#[test]
-fn a_node_that_misses_a_relative_path_gets_its_directory() {
-    let sandbox = Sandbox::new(GLOMER);
-    sandbox.write("settings", "");
-    let (code, printed) = test(&sandbox, r#"open("settings")"#, "");
-    assert_eq!(code, Some(255), "{printed}");
-    for part in ["FileNotFoundError", "empty disk folder"] {
-        assert!(printed.contains(part), "{part}: {printed}");
-    }
-}
-
 mod slow {
     use super::*;
 

@@ -6,7 +6,6 @@ use glomer_runtime::sim::{Latency, Turn, ms, secs};
 use glomer_test::faults::TailLatency;
 use glomer_test::workloads::{GCounter, GSet, LinKv, UniqueIds};
 use glomer_test::{Test, Tests};
-use glomer_test_support::in_one_line;
 use glomer_test_support::{Sandbox, has_tracer};
 use serde_json::{Value, json};
 
@@ -153,15 +152,12 @@ fn a_harmless_stale_read_is_not_named() {
 }
 
 #[test]
-fn the_turns_of_a_lost_update_have_both_writes() {
+fn a_lost_update_names_the_key_that_reads_return() {
     let text = failure(race().nodes(1).run::<racing::State>());
-    assert_eq!(
-        in_one_line(&text)
-            .matches(r#"sent write key="sum""#)
-            .count(),
-        2,
-        "{text}"
-    );
+    let fact = text
+        .lines()
+        .find(|line| line.contains("That replaced the "));
+    assert!(fact.expect(&text).contains(r#"from key "sum""#), "{text}");
 }
 
 /// The classic bug of challenge 4: a plain read of `seq-kv`.

@@ -176,6 +176,7 @@ fn a_test_announces_its_failure_before_it_shrinks_and_fits_the_terminal() {
             "--ignored",
         ])
         .env_remove("RUST_TEST_NOCAPTURE")
+        .env("NO_COLOR", "1")
         .output();
     let text = stdout(&output.unwrap());
     let (running, _) = text.split_once("FAILED").expect(&text);

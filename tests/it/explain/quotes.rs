@@ -55,7 +55,7 @@ fn why(sandbox: &Sandbox, command: &str, bug: &str) -> [String; 2] {
 }
 
 #[test]
-fn too_few_successes_quote_the_first_error() {
+fn a_rejected_request_comes_before_too_few_successes() {
     let [text, _] = why(
         &Sandbox::new(GLOMER),
         &format!("{TEST} --availability total --probes false"),
@@ -63,7 +63,7 @@ fn too_few_successes_quote_the_first_error() {
     );
     let (reason, _) = text.split_once("Report:").unwrap();
     assert!(
-        reason.starts_with("Why: too few") && reason.contains("unknown variant `w`"),
+        reason.starts_with("Why: n0 rejected `txn`") && reason.contains("unknown variant `w`"),
         "{text}"
     );
 }
@@ -94,7 +94,7 @@ fn a_missed_replication_target_shrinks() {
     }
     let sandbox = Sandbox::new(GLOMER);
     let [tested, explained] = why(&sandbox, "challenge 6b --clock virtual", "none");
-    let (reason, _) = tested.split_once(" Report:").unwrap();
+    let (reason, _) = tested.split_once(" Hint:").unwrap();
     assert!(explained.starts_with(reason), "{explained}");
     insta::assert_snapshot!(without_numbers(reason));
     let smallest: serde_json::Value =

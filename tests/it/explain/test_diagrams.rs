@@ -243,7 +243,11 @@ fn of_two_clients_that_ask_at_once_the_cited_one_is_marked() {
 fn a_long_run_lists_the_step_that_breaks_an_invariant() {
     let few = |_: &mut (), turn: &Turn<'_, Offering>| assert!(turn.state.elements.len() < 12);
     let test = sets().rate(50.0).always(few).shrink(ms(10));
-    let parts = ["→ 21 operations", " an invariant\n  Left out: "];
+    let parts = [
+        "→ 21 operations",
+        ", in 7 of 36 steps:",
+        "broke an invariant\n",
+    ];
     assert_has(&failure(test.run::<Offering>()), &parts);
 }
 

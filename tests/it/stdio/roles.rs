@@ -69,7 +69,7 @@ fn a_node_without_clients_is_not_stuck() {
     };
     let (code, text) = test("");
     assert!(
-        code == Some(1) && text.contains("n0 keeps answering"),
+        code == Some(1) && text.contains("Why: n0 rejected `"),
         "{text}"
     );
     let (code, text) = test("--client-nodes n1,n9");

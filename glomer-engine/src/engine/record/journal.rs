@@ -168,6 +168,8 @@ pub struct Counts {
 struct Figures {
     clients: Counts,
     servers: Counts,
+    /// The size of the bodies that `servers` counts as sent.
+    server_bytes: u64,
     dropped: u64,
 }
 
@@ -185,6 +187,12 @@ impl Figures {
             EventKind::Drop(_) => &mut self.dropped,
         }
     }
+}
+
+/// Returns the size of the body, if the event sends a message that no client has a part in.
+fn server_bytes(event: &NetEvent) -> u64 {
+    let counts = event.kind == EventKind::Send && !involves_client(&event.src, &event.dest);
+    if counts { event.body.len() as u64 } else { 0 }
 }
 
 /// A request without a reply, to which the node wrote something else.
@@ -466,6 +474,12 @@ impl Journal {
         self.figures.servers
     }
 
+    /// Returns the size of the bodies that nodes and services sent each other.
+    #[doc(hidden)]
+    pub fn server_bytes(&self) -> u64 {
+        self.figures.server_bytes
+    }
+
     /// Returns the number of messages that were sent but not delivered, because of partitions,
     /// loss, dead nodes and closed clients.
     pub fn dropped(&self) -> u64 {
@@ -479,6 +493,7 @@ impl Journal {
         for event in self.since(time.saturating_add(1)) {
             let count = figures.counter_mut(event.kind, &event.src, &event.dest);
             *count = count.saturating_sub(1);
+            figures.server_bytes = figures.server_bytes.saturating_sub(server_bytes(&event));
         }
         self.figures = figures;
         self.epilogue_start = Some(time);
@@ -500,6 +515,7 @@ impl Journal {
             *self
                 .figures
                 .counter_mut(event.kind, &event.src, &event.dest) += 1;
+            self.figures.server_bytes += server_bytes(&event);
         }
         // Events that wait for the driver may also fill the memory, if it is late.
         self.is_full |= self.bytes + self.waiting_bytes >= Self::BYTES;

@@ -618,9 +618,7 @@ impl Problem {
 
     fn advice(&self) -> Option<String> {
         if self.is_before_start() {
-            let advice = "It had not replied to `init`. Each node starts in its own empty disk folder, so paths \
-                          to other files must be absolute.";
-            return Some(advice.to_owned());
+            return Some("It had not replied to `init`.".to_owned());
         }
         let advice = match &self.kind {
             ProblemKind::Line { .. } => Some(

@@ -4,7 +4,7 @@ use glomer_checkers_core::history::OpType;
 use glomer_checkers_core::internal::ReasonExt;
 use glomer_engine::internal::SettingExt;
 
-use super::{incident, stuck};
+use super::{incident, stuck, unwritten};
 use crate::checks::finding::{Finding, Kind};
 use crate::explanation::draft::Draft;
 use crate::explanation::facts::Evidence;
@@ -20,9 +20,17 @@ pub(in crate::explanation) fn draft<'a>(
     let first = || finding.first_symptom().expect("a node is stuck");
     let mut draft = match finding {
         Finding::EarlyEnd { problem, panic, .. } => incident::problem(run, problem, panic.as_ref()),
+        Finding::NodeErrors { .. } if let Some(reason) = unwritten::reason(run, plan) => {
+            Draft::new(reason)
+        }
         Finding::NodeErrors { .. } => Draft::new(errors::errors_reason(&run.node_errors.causes))
             .with_evidence(incident::first_report(run)),
         Finding::Panicked(first) => Draft::new(errors::panics_reason(first, &run.stderr.panics)),
+        Finding::Stuck { symptoms, .. }
+            if let Some(reason) = stuck::rejection(first(), symptoms, index) =>
+        {
+            Draft::new(reason)
+        }
         Finding::Stuck { symptoms, .. } => Draft::new(claims::stuck(first(), symptoms, is_caveat))
             .with_evidence(stuck::evidence(first(), symptoms, index))
             .with_evidence((!is_caveat).then(|| stuck::states(first(), index))),

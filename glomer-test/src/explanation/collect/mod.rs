@@ -6,15 +6,15 @@ mod crashes;
 pub(super) mod findings;
 pub(crate) mod incident;
 mod last_words;
+mod overwrites;
 mod replies;
 mod stale_reads;
 pub(crate) mod stuck;
 pub(crate) mod suspects;
 mod unhandled;
+pub(super) mod unwritten;
 
 use glomer_checkers_core::internal::ReasonExt;
-
-use glomer_engine::internal::SettingExt;
 
 use super::draft::{Draft, Drafts, MAX_REASONS};
 use super::experiments::Experiments;
@@ -45,7 +45,13 @@ pub(super) fn collect<'a>(
     let is_unavailable = of_checkers
         .iter()
         .any(|finding| finding.kind() == Kind::TooFewSucceeded);
-    all.extend(with_messages(rejections.collect(), is_unavailable, index));
+    let mut rejections = with_messages(rejections.collect(), is_unavailable, index);
+    // A node that is stuck on a rejected request has that reason already.
+    rejections.retain(|draft| {
+        all.iter()
+            .all(|known| known.reason.headline() != draft.reason.headline())
+    });
+    all.extend(rejections);
 
     let kill = of_checkers
         .first()
@@ -72,7 +78,20 @@ pub(super) fn collect<'a>(
             candidates.push(Fact::Evidence(Evidence::SilentNodes));
         }
         let logged = experiments.logged.as_ref().map(Evidence::Logged);
-        let evidence = logged.into_iter().chain(cited::topics(focus, index));
+        let is_of_checker = matches!(
+            reasons.get(decisive),
+            Some(Finding::Rejected {
+                kind: Kind::BrokenPromise,
+                ..
+            })
+        );
+        let overwrite = is_of_checker
+            .then(|| overwrites::evidence(focus, index))
+            .flatten();
+        let evidence = logged
+            .into_iter()
+            .chain(cited::topics(focus, index))
+            .chain(overwrite);
         candidates.extend(evidence.map(Fact::Evidence));
         // Only a confirmed cause is worth reading the messages.
         if !experiments.causes.is_empty() {
@@ -118,9 +137,8 @@ fn with_messages<'a>(
     // After an early end, operations lack replies anyway.
     if run.problem.is_none() {
         let missing = replies::missing(run, is_unavailable);
-        let malformed =
-            replies::malformed(&run.history, &index.plan.setting.cast(), is_unavailable);
-        drafts.splice(0..0, missing.into_iter().chain(malformed).map(Draft::new));
+        let rejected = replies::rejected(index, is_unavailable);
+        drafts.splice(0..0, missing.into_iter().chain(rejected).map(Draft::new));
     }
     cited::follow_values(&mut drafts, index);
     cited::locate_operations(&mut drafts, index);

@@ -3,11 +3,15 @@
 
 use std::collections::BTreeSet;
 
-use glomer_checkers_core::history::{History, OpType};
-use glomer_checkers_core::internal::{Cast, Name, capital};
+use glomer_checkers_core::history::{History, Op, OpType};
+use glomer_checkers_core::internal::{Name, capital, error_in_words};
 use glomer_checkers_core::verdict::Reason;
-use glomer_engine::internal::Answer;
 use glomer_engine::internal::drivers::run::Run;
+use glomer_engine::internal::{Answer, SettingExt};
+
+use super::stuck::telling_request;
+use crate::checks::name_of_rejection;
+use crate::explanation::index::Index;
 
 /// Returns the reasons for requests to which nodes wrote something other than a reply.
 pub(super) fn missing(run: &Run, is_unavailable: bool) -> Vec<Reason> {
@@ -26,30 +30,48 @@ pub(super) fn missing(run: &Run, is_unavailable: bool) -> Vec<Reason> {
     reasons.collect()
 }
 
-/// Returns a reason for the first malformed reply of each function.
-pub(super) fn malformed(history: &History, cast: &Cast, is_unavailable: bool) -> Vec<Reason> {
+/// Returns a reason for the first rejected request or malformed reply of each function.
+pub(super) fn rejected(index: &Index<'_>, is_unavailable: bool) -> Vec<Reason> {
+    let history = &index.run.history;
     let mut functions = BTreeSet::new();
     let mut reasons = Vec::new();
     for (invoked, completed) in history.pairs() {
-        if let Some(problem) = completed.and_then(Answer::fault_of_reply)
+        if let Some(completed) = completed
+            && name_of_rejection(invoked, completed, index.plan).is_some()
             && functions.insert(&invoked.f)
             && (is_unavailable || !any_succeeded(history, &invoked.f))
         {
-            let node = cast.node_of(invoked, completed);
-            let node = node.unwrap_or("a node");
-            let index = invoked.index;
-            let headline = format!(
-                "a client of {node} got a malformed reply to `{}`",
-                invoked.f
-            );
-            let text = format!("{} (operation {index}).", capital(problem));
-            let reason = Name::MalformedReply
-                .reason(headline)
-                .of_kind("a client got a malformed reply");
-            reasons.push(reason.because(text, [index]));
+            reasons.extend(rejection(invoked, completed, index));
         }
     }
     reasons
+}
+
+/// Returns the reason for an operation whose request the node rejected, or whose reply was malformed.
+pub(super) fn rejection(invoked: &Op, completed: &Op, index: &Index<'_>) -> Option<Reason> {
+    let name = name_of_rejection(invoked, completed, index.plan)?;
+    let cast = index.plan.setting.cast();
+    let node = cast.node_of(invoked, Some(completed)).unwrap_or("a node");
+    let trace = index.trace();
+    let request = telling_request(invoked, None, trace);
+    let kind = request.map_or(&invoked.f, |request| &trace.messages[request].kind);
+
+    let (headline, text) = match Answer::fault_of_reply(completed) {
+        Some(problem) => (
+            format!("a client of {node} got a malformed reply to `{kind}`"),
+            capital(problem),
+        ),
+        None => (
+            format!("{node} rejected `{kind}` as malformed or not supported"),
+            format!(
+                "It ended with {}",
+                error_in_words(completed.error.as_ref()?)
+            ),
+        ),
+    };
+    let operation = invoked.index;
+    let reason = name.reason(headline).of_kind(name.as_str());
+    Some(reason.because(format!("{text} (operation {operation})."), [operation]))
 }
 
 fn any_succeeded(history: &History, f: &str) -> bool {

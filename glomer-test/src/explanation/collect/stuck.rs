@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use glomer_checkers_core::history::Op;
-use glomer_checkers_core::verdict::Carried;
+use glomer_checkers_core::verdict::{Carried, Reason};
 use glomer_engine::internal::SettingExt;
 use glomer_engine::internal::engine::epilogue::Failover;
 use glomer_runtime::driver::is_client;
 
-use super::cited;
+use super::{cited, replies};
 use crate::checks::Symptom;
 use crate::explanation::facts::{Evidence, Request};
 use crate::explanation::index::Index;
@@ -51,6 +51,22 @@ pub(super) fn evidence<'a>(
         .collect();
     facts.extend((!others.is_empty()).then_some(Evidence::AlsoStuck(others)));
     facts
+}
+
+/// Returns the reason for the first request that a node rejected or answered in the wrong form, if that is all that
+/// keeps the nodes from serving.
+pub(super) fn rejection(
+    first: &Symptom,
+    symptoms: &[Symptom],
+    index: &Index<'_>,
+) -> Option<Reason> {
+    if symptoms.iter().any(|symptom| symptom.rejection.is_none()) {
+        return None;
+    }
+    let failed = first_failure(first, index.trace()).index;
+    let mut pairs = index.run.pairs().into_iter();
+    let (invoked, completed) = pairs.find(|(invoked, _)| invoked.index == failed)?;
+    replies::rejection(invoked, completed?, index)
 }
 
 /// Returns whether the remaining nodes could have a majority, and whether the stuck one served again in the end.

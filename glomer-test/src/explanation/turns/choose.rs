@@ -224,7 +224,6 @@ pub(crate) fn choose(all: &[ReadTurn], has_states: bool, focus: &Focus, trails: 
         left_out: all.len() - rows.len(),
         is_whole: has_states,
         rows: rows.into_iter().map(|(_, row)| row).collect(),
-        lacks_states: !has_states,
         ..Turns::default()
     }
 }

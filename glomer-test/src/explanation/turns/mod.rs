@@ -28,9 +28,7 @@ pub struct Turns {
     /// The functions that never had a visible effect. Only earlier versions gave them no row.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub idle: Vec<SourceFunction>,
-    /// Whether no node showed a state.
-    pub lacks_states: bool,
-    /// Whether the rows have the changes with their messages, and so replace the diagram.
+    /// Whether the rows have the changes of states.
     pub is_whole: bool,
     /// The time in ns from which the states were too large for further steps, if the run continued then.
     #[serde(skip_serializing_if = "Option::is_none")]

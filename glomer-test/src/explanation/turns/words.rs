@@ -15,20 +15,20 @@ const MAX_RECEIVERS: usize = 50;
 
 impl Turns {
     /// Returns the heading of the rows.
-    pub fn heading(&self) -> &'static str {
-        if self.is_whole {
-            "What the nodes did"
-        } else {
-            "Some of what the nodes did"
+    pub fn heading(&self) -> String {
+        let shown = self.rows.len();
+        match self.left_out {
+            0 => "What the nodes did".to_owned(),
+            left_out => format!(
+                "What the nodes did, in {shown} of {} steps",
+                shown + left_out
+            ),
         }
     }
 
     /// Says what the rows do not show, if anything.
     pub fn limits(&self) -> Option<String> {
         let mut limits = Vec::new();
-        if self.left_out > 0 && !self.rows.is_empty() {
-            limits.push(format!("Left out: {}.", counted(self.left_out, "step")));
-        }
         if let Some(time) = self.recorded_until {
             limits.push(format!(
                 "The states are large, so steps.txt ends at {}.",
@@ -44,9 +44,6 @@ impl Turns {
                 "Ran, but sent nothing and changed no visible field: {}.",
                 Vec::from_iter(idle).join(", ")
             ));
-        }
-        if self.lacks_states && !self.is_empty() {
-            limits.push("To see changes, derive `Debug` for the state.".to_owned());
         }
         (!limits.is_empty()).then(|| limits.join(" ").replace(char::is_control, " "))
     }

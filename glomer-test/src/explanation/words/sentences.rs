@@ -27,7 +27,7 @@ use crate::checks::Symptom;
 use crate::checks::answers::Answers;
 use crate::explanation::experiments::{Experiments, RestartChanges};
 use crate::explanation::facts::{
-    CopiedRequest, Evidence, Fact, Request, StaleRead, Suspect, UnseenError,
+    CopiedRequest, Evidence, Fact, Overwrite, Request, StaleRead, Suspect, UnseenError,
 };
 use crate::explanation::text::{seconds, without_middle_lines};
 use crate::printable::printable;
@@ -83,6 +83,7 @@ fn with_evidence(mut reason: Reason, evidence: &Evidence<'_>, experiments: &Expe
 
     let text = match evidence {
         Evidence::StaleRead(read) => stale_read(read),
+        Evidence::Overwrite(found) => overwrite(found),
         Evidence::FinalCrash(time, epilogue) => format!(
             "At {}, all nodes {} right after an acknowledged write.",
             seconds(*time),
@@ -359,6 +360,35 @@ fn stale_read(read: &StaleRead) -> String {
         returned.as_deref().unwrap_or("no value"),
         Excerpt(&read.key),
         Excerpt(&read.latest)
+    )
+}
+
+fn overwrite(
+    Overwrite {
+        read,
+        replaced,
+        write,
+        function,
+    }: &Overwrite,
+) -> String {
+    let shown = |value: Option<&Edn>| {
+        value.map_or("nothing".to_owned(), |value| Excerpt(value).to_string())
+    };
+    let function = function
+        .as_ref()
+        .map(|function| format!(" See {}.", located(function)));
+    format!(
+        "{} read {} from key {} of {}, and wrote {} at {}. That replaced the {} that {} had written at {}.{}",
+        write.replied.dest,
+        shown(read.reply.field("value")),
+        shown(write.request.field("key")),
+        write.replied.src,
+        shown(write.stored()),
+        seconds(write.replied.time),
+        shown(replaced.stored()),
+        replaced.replied.dest,
+        seconds(replaced.replied.time),
+        function.unwrap_or_default()
     )
 }
 

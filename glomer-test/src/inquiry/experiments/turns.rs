@@ -29,7 +29,7 @@ pub(super) fn turns(
     // A replay would wait again for a node that hangs.
     let problem = trial.detailed_problem();
     let is_slow = problem.is_some_and(|problem| !problem.has_ended_by_itself());
-    if is_slow || is_obvious(trial) || trial.run.journal.count() > MAX_EVENTS {
+    if is_slow || trial.is_obvious() || trial.run.journal.count() > MAX_EVENTS {
         return Ok(None);
     }
     if replayed.is_none() {
@@ -81,12 +81,6 @@ pub(super) fn turns(
     });
     let all = all.into_iter().map(|read| read.turn).collect();
     Ok(Some((chosen.unwrap_or_default(), all)))
-}
-
-/// Returns whether the reason suffices. The error of a handler that always fails has its source location.
-fn is_obvious(trial: &Trial) -> bool {
-    let always_fails = trial.shows_only_errors() && !trial.is_worth_keeping();
-    trial.run.explains_itself() || always_fails && trial.run.journal.faults().is_empty()
 }
 
 fn time_of_failure(Trial { run, plan, .. }: &Trial, reason: &Reason) -> i64 {

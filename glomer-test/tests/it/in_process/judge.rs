@@ -415,10 +415,10 @@ fn a_failure_fits_one_screen() {
     );
     for (tests, part) in [
         (flood().run::<Flood>(), "dropped by a partition"),
-        // Each malformed reply causes a warning.
+        // The node rejects or misanswers each of many requests.
         (
             lin_kv().seeds([0]).shrink(secs(0)).run::<Flood>(),
-            "\nWarning: n",
+            "rejected `write`",
         ),
     ] {
         let text = failure(tests);

@@ -355,7 +355,10 @@ fn a_function_that_never_succeeds_is_not_valid() {
     // The first reason quotes the error of the stuck nodes.
     assert_eq!(headlines[1..], ["no `read` succeeded"]);
     let text = panic_message(move || tests.assert_valid());
-    assert!(text.contains("no `read` succeeded"), "{text}");
+    assert!(
+        text.contains("keep answering `read` with error 14"),
+        "{text}"
+    );
 }
 
 /// Rejects every other request.

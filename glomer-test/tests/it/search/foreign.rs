@@ -79,10 +79,8 @@ fn a_fault_aims_at_the_kind_of_a_foreign_message() {
 #[test]
 fn a_failure_shows_the_description_instead_of_the_bytes() {
     let text = failure(dropping("Append").run::<Library>());
-    let is_arrow = |line: &&str| line.contains("n0 → n1");
-    let mut arrows = text.lines().filter(is_arrow);
     assert!(
-        arrows.any(|line| line.contains(r#"Append of "round" 1: lost at "#)),
+        text.contains(r#"sent Append of "round" 1 to n1 (dropped)"#),
         "{text}"
     );
     assert!(

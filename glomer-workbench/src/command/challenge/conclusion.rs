@@ -12,7 +12,7 @@ use glomer_test::internal::judge::{Ending, Trial};
 use glomer_test::internal::report::Report;
 use glomer_test::internal::report::blocks::Blocks;
 use glomer_test::internal::report::failure::shown;
-use glomer_test::internal::report::results::messages_per_operation;
+use glomer_test::internal::report::results::{bytes_per_operation, messages_per_operation};
 use glomer_test::internal::report::summary::Summary;
 use glomer_test::internal::search::Event;
 use glomer_test::internal::stored::folder::NODE_LOGS;
@@ -23,6 +23,7 @@ use super::outcome::{BROKEN, ChallengeResult, ChallengeRun, warnings_of};
 use super::series::{Series, StageRuns};
 use super::stages::Stage;
 use crate::command::terminal::layout::print;
+use crate::command::test::failure::way_to_output;
 use crate::command::test::job::Job;
 use crate::command::test::output::warn_of_unrepeatable;
 use crate::command::test::saving::Saver;
@@ -56,6 +57,7 @@ impl Series<'_> {
                     further.stage.name,
                     further.report.headline(finding)
                 );
+                run.caveat = Some(name);
                 self.add_caveat(name.after(&caveat), &mut further, &mut all, &mut run)?;
             }
         }
@@ -74,6 +76,10 @@ impl Series<'_> {
         warn_of_unrepeatable(&report, &job.progress);
         let (dir, _) = job.store(&mut report)?;
         self.finish(&job, &report, &dir, &mut run)?;
+        if run.caveat.is_some() {
+            run.notes = self.challenge.hint(run.caveat, job.clock.is_of_glomer());
+        }
+        run.notes.extend(way_to_output(&report, &dir));
         Ok(run)
     }
 
@@ -121,12 +127,11 @@ impl Series<'_> {
             report,
         } = failed;
         job.progress.release();
-        if !stage.is_on_page && !report.fails_with_any_seed() {
+        if !stage.is_on_page && official.is_some() {
             let name = stage.name;
-            job.progress.print(&match official {
-                Some(_) => format!("The official runs passed, but a run {name} failed."),
-                None => format!("A first run {name} failed, so the official runs are skipped."),
-            });
+            job.progress.print(&format!(
+                "The official runs passed, but a run {name} failed."
+            ));
         }
 
         let lacks_figures = !self.has_targets(&report);
@@ -226,6 +231,7 @@ impl Series<'_> {
         let targets = self.challenge.targets.iter();
         run.outcome.targets = targets.map(|target| target.result(official)).collect();
         run.outcome.messages_per_operation = messages_per_operation(&official.run);
+        run.outcome.bytes_per_operation = bytes_per_operation(&official.run);
     }
 
     /// Returns whether a run has figures for all targets. One second is too short for those of 3d and 3e.
@@ -256,6 +262,7 @@ impl Series<'_> {
             }
         });
 
+        let (name, caveat) = summary.caveat_of_challenge().unzip();
         let outcome = ChallengeResult {
             challenge: self.challenge.name.to_owned(),
             done,
@@ -267,7 +274,8 @@ impl Series<'_> {
             why: report.why().lines().map(str::to_owned).collect(),
             errors: errors.lines().map(str::to_owned).collect(),
             warnings,
-            caveat: summary.caveat_of_challenge(),
+            caveat,
+            bytes_per_operation: bytes_per_operation(&report.run),
             ..ChallengeResult::default()
         };
         let shown = if done {
@@ -276,6 +284,8 @@ impl Series<'_> {
             report.own_warnings()
         };
         ChallengeRun {
+            caveat: name,
+            notes: Blocks::default(),
             warnings: shown.iter().map(Blocks::from).collect(),
             outcome,
             failure: None,

@@ -4,6 +4,7 @@
 
 mod conclusion;
 mod fixed;
+mod hints;
 mod load;
 mod outcome;
 mod seeds;
@@ -20,6 +21,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::{fs, io};
 
 use clap::builder::PossibleValuesParser;
+use glomer_checkers_core::internal::Name;
 use glomer_engine::internal::Workloads;
 use glomer_engine::workloads::{Broadcast, Topology, Workload};
 use glomer_test::internal::case::forms::positive;
@@ -180,6 +182,20 @@ pub(super) fn workload_of(name: &str) -> Option<&'static str> {
     Some(challenge.workload)
 }
 
+/// Returns the name of the first challenge with this workload.
+pub(super) fn first_of(workload: &str) -> Option<&'static str> {
+    let challenge = CHALLENGES
+        .iter()
+        .find(|challenge| challenge.workload == workload)?;
+    Some(challenge.name)
+}
+
+/// Returns the hint for a finding in the challenge with this name.
+pub(super) fn hint(challenge: &str, finding: Option<Name>, uses_glomer: bool) -> Option<Blocks> {
+    let challenge = CHALLENGES.iter().find(|known| known.name == challenge)?;
+    Some(challenge.hint(finding, uses_glomer))
+}
+
 /// Returns the targets that a run misses. They are not for the variants of a schedule, which have other loads.
 pub(super) fn missed_targets(trial: &Trial) -> Vec<Finding> {
     let name = trial.case.targets_of.as_deref();
@@ -263,30 +279,26 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     let mut outcomes = Vec::new();
     let mut worst = Ending::Valid;
     for (challenge, program) in wanted.iter().zip(programs) {
-        let ChallengeRun {
-            mut outcome,
-            failure,
-            mut warnings,
-            ending,
-            has_failed_start,
-        } = challenge.run(args, &program, workloads, &interrupt)?;
+        let mut run = challenge.run(args, &program, workloads, &interrupt)?;
+        let ending = run.ending;
         worst = worst.max(ending);
-        if has_failed_start && let Some(warning) = passed_over(args, challenge) {
-            outcome.warnings.push(warning.clone());
-            warnings.push(warning.into());
+        if run.has_failed_start
+            && let Some(warning) = passed_over(args, challenge)
+        {
+            run.outcome.warnings.push(warning.clone());
+            run.warnings.push(warning.into());
         }
 
-        if !output.json {
-            print(if wanted.len() == 1 {
-                let more = if outcome.done {
-                    challenge.advice(args, program.program)
-                } else {
-                    None
-                };
-                outcome.in_full(warnings, failure, more)
-            } else {
-                outcome.in_a_line(challenge).into()
-            })?;
+        let outcome = run.outcome.clone();
+        if !output.json && wanted.len() == 1 {
+            let mut next = Blocks::default();
+            if outcome.done {
+                next.extend(challenge.advice(args, program.program.clone()));
+                next.extend(challenge.way_to_next(args, program.program));
+            }
+            print(run.in_full(challenge, next))?;
+        } else if !output.json {
+            print(outcome.in_a_line(challenge))?;
         }
 
         outcomes.push(outcome.clone());
@@ -379,6 +391,27 @@ impl Challenge {
         Some(Blocks::command(
             "Each seed has different faults, so one run proves little. To try more:",
             command_line(self.name, &case, &args.options.kept),
+        ))
+    }
+
+    /// Names the next challenge, with its command. Another workload needs another program.
+    fn way_to_next(&self, args: &Args, program: NodeProgram) -> Option<Blocks> {
+        let mut later = CHALLENGES
+            .iter()
+            .skip_while(|other| other.name != self.name);
+        let next = later.nth(1)?;
+        let mut case = args.given(next, program);
+        if next.workload != self.workload {
+            let is_given = args.program.is_some();
+            case.program = NodeProgram {
+                bin: is_given.then(|| "path/to/node".to_owned()),
+                ..NodeProgram::default()
+            };
+            case.args.clear();
+        }
+        Some(Blocks::command(
+            format!("Next is challenge {}. {}:", next.name, next.about),
+            command_line(next.name, &case, &args.options.kept),
         ))
     }
 

@@ -1,14 +1,14 @@
 //! The result of a challenge, for the store, for `--json` and for a terminal.
 
-use glomer_checkers_core::internal::capital;
+use glomer_checkers_core::internal::{Name, capital};
 use glomer_checkers_core::verdict::Validity;
 use glomer_test::internal::judge::Ending;
 use glomer_test::internal::report::Report;
-use glomer_test::internal::report::blocks::Blocks;
+use glomer_test::internal::report::blocks::{Blocks, Tone};
 use glomer_test::internal::report::summary::Summary;
 use serde::{Deserialize, Serialize};
 
-use super::table::Challenge;
+use super::table::{Challenge, Cost};
 use super::targets::TargetResult;
 
 /// The verdict of a run that was aborted.
@@ -21,6 +21,10 @@ pub(super) struct ChallengeRun {
     pub(super) failure: Option<Blocks>,
     /// The warnings for the terminal.
     pub(super) warnings: Vec<Blocks>,
+    /// The name of the outcome's caveat.
+    pub(super) caveat: Option<Name>,
+    /// What a challenge that is done says before its report.
+    pub(super) notes: Blocks,
     pub(super) ending: Ending,
     /// Whether a node ended the last run before its first operation.
     pub(super) has_failed_start: bool,
@@ -36,6 +40,9 @@ pub(super) struct ChallengeResult {
     /// Messages between nodes, and between nodes and services, per operation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) messages_per_operation: Option<f64>,
+    /// The size of their bodies per operation.
+    #[serde(default)]
+    pub(super) bytes_per_operation: f64,
     /// Number of runs. These results are those of the last one if it failed, and else those of the first.
     #[serde(default = "one")]
     pub(super) runs: u64,
@@ -84,10 +91,12 @@ impl ChallengeRun {
 
         self.warnings.extend(new.iter().map(Blocks::from));
         outcome.warnings.extend(new);
-        outcome.caveat = outcome
-            .caveat
-            .take()
-            .or(summary.caveat_of_challenge().map(marked));
+        if outcome.caveat.is_none()
+            && let Some((name, text)) = summary.caveat_of_challenge()
+        {
+            self.caveat = Some(name);
+            outcome.caveat = Some(marked(text));
+        }
         outcome.under_partitions = Some(summary.evidence());
     }
 
@@ -110,61 +119,64 @@ pub(super) fn warnings_of(summary: &Summary, report: &Report) -> Vec<String> {
     }
 }
 
-impl ChallengeResult {
-    /// Describes the result for a terminal.
-    pub(super) fn in_full(
-        &self,
-        warnings: Vec<Blocks>,
-        failure: Option<Blocks>,
-        advice: Option<Blocks>,
-    ) -> Blocks {
+impl ChallengeRun {
+    /// Describes the result for a terminal. `next` says what to do after a challenge that is done.
+    pub(super) fn in_full(self, challenge: &Challenge, next: Blocks) -> Blocks {
+        let outcome = &self.outcome;
         let mut lines = Blocks::default();
         lines.extend(
-            warnings
+            self.warnings
                 .into_iter()
                 .map(|warning| warning.after("Warning: ")),
         );
-        lines.push(match &*self.verdict {
-            BROKEN => format!("The run of {} could not be completed.", self.challenge),
-            _ if self.only_misses_targets() => format!("{} misses a target.", self.challenge),
-            verdict if self.under_partitions.is_some() && !self.done => {
-                format!(
-                    "{} meets its targets, but is {verdict} under partitions.",
-                    self.challenge
-                )
-            }
-            verdict => format!("{} is {verdict}.", self.challenge),
-        });
-        lines.extend(
-            self.passed()
-                .map(|passed| format!("  {}", capital(&passed))),
-        );
-        lines.extend(self.done.then(|| format!("  {}", self.evidence)));
-        // If missed targets are the failure, *Why* has them.
-        let targets = self.targets.iter();
-        let targets = targets.filter(|target| target.met || !self.only_misses_targets());
-        lines.extend(targets.filter_map(|target| Some(format!("  {}", target.in_words()?))));
-        if let Some(evidence) = &self.under_partitions
-            && self.done
-        {
-            lines.push(format!("  Under partitions, {evidence}"));
+        if outcome.done {
+            lines.push(format!("{} is valid.", challenge.name));
+        } else if outcome.under_partitions.is_some() && outcome.verdict != BROKEN {
+            lines.push(format!(
+                "{} meets its targets, but is {} under partitions.",
+                challenge.name, outcome.verdict
+            ));
         }
-        lines.extend(self.cost().map(|cost| format!("  {cost}")));
-        lines.push(failure.unwrap_or_else(|| {
-            let text = format!(
-                "Full report of this run: {}\nTo repeat this run:",
-                self.results
-            );
-            Blocks::command(text, self.command.clone())
+        lines.extend(
+            outcome
+                .figures(challenge)
+                .iter()
+                .map(|line| format!("  {line}")),
+        );
+
+        lines.push(self.notes);
+        lines.push(self.failure.unwrap_or_else(|| {
+            let text = format!("Report: {}\nTo repeat this run:", outcome.results);
+            Blocks::command(text, outcome.command.clone())
         }));
-        lines.extend(advice);
-        let state = if self.done { "done" } else { "not done yet" };
-        lines.push(match self.caveat.as_ref() {
-            Some(caveat) if self.done => {
-                format!("Challenge {} is done, but {caveat}.", self.challenge)
-            }
-            _ => format!("Challenge {} is {state}.", self.challenge),
-        });
+        lines.push(next);
+        let (tone, state) = match &outcome.caveat {
+            _ if !outcome.done => (Tone::Failure, "not done yet".to_owned()),
+            Some(caveat) => (Tone::Caveat, format!("done, but {caveat}")),
+            None => (Tone::Success, "done".to_owned()),
+        };
+        lines.push(Blocks::from(format!("Challenge {} is {state}.", challenge.name)).in_tone(tone));
+        lines
+    }
+}
+
+impl ChallengeResult {
+    /// Returns what the runs have shown. A failure has only the targets that it meets beside a missed one.
+    fn figures(&self, challenge: &Challenge) -> Vec<String> {
+        let targets = self.targets.iter();
+        if !self.done {
+            let met = targets.filter(|target| target.met && self.only_misses_targets());
+            return met.filter_map(TargetResult::in_words).collect();
+        }
+        let mut lines = Vec::from_iter(self.passed().map(|passed| capital(&passed)));
+        lines.push(self.evidence.clone());
+        lines.extend(targets.filter_map(TargetResult::in_words));
+        lines.extend(
+            self.under_partitions
+                .iter()
+                .map(|evidence| format!("Under partitions, {evidence}")),
+        );
+        lines.extend(self.cost(challenge));
         lines
     }
 
@@ -172,12 +184,17 @@ impl ChallengeResult {
         self.verdict == Validity::True.to_string() && !self.done
     }
 
-    /// States the messages that a solution needs. A challenge without targets, such as 5c, has no other
-    /// figure by which to compare solutions.
-    fn cost(&self) -> Option<String> {
-        let each = self.messages_per_operation?;
-        (self.done && self.targets.is_empty() && each > 0.0)
-            .then(|| format!("Messages per operation: {each:.2}"))
+    /// Compares the messages between nodes and services with those of Glomer's solution.
+    fn cost(&self, challenge: &Challenge) -> Option<String> {
+        let messages = self.messages_per_operation?;
+        let bytes = self.bytes_per_operation;
+        let Cost {
+            messages: usual,
+            bytes: usual_bytes,
+        } = challenge.cost;
+        (messages > 0.0 || usual > 0.0).then(|| {
+            format!("Per operation: {messages:.2} messages, {bytes:.0} bytes (our solution: {usual:.2} messages, {usual_bytes:.0} bytes)")
+        })
     }
 
     /// Says how many runs passed, if there were several.

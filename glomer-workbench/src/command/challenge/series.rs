@@ -29,6 +29,9 @@ use crate::drivers::process::Launch;
 use crate::drivers::progress::Progress;
 use crate::drivers::virtual_processes::DetectedClock;
 
+const BLOCKS: &str = "Warning: a handler blocks its thread or never returns, and its node stands still meanwhile. To \
+    wait, use `cx.sleep` in an `async fn` or `#[every]`, not `std::thread::sleep`.";
+
 /// The runs of one challenge.
 pub(super) struct Series<'a> {
     pub(super) challenge: &'a Challenge,
@@ -78,16 +81,10 @@ impl<'a> Series<'a> {
     }
 
     pub(super) fn run(&self) -> io::Result<ChallengeRun> {
-        let Challenge { name, about, .. } = self.challenge;
-        self.progress.print(&fitted(format!(
-            "{name}: {about}, with seed {}",
-            self.first
-        )));
         self.run_stages(self.given)
     }
 
     fn run_stages(&self, given: &Case) -> io::Result<ChallengeRun> {
-        let name = self.challenge.name;
         let stages = self.challenge.stages(self.args, given);
         let mut passed: Vec<StageRuns<'_>> = Vec::new();
         for stage in &stages {
@@ -97,10 +94,6 @@ impl<'a> Series<'a> {
             {
                 continue;
             }
-            if official.is_some() {
-                self.progress
-                    .print(&format!("{name}: further runs {}", stage.name));
-            }
 
             let runs = self.run_stage(stage)?;
             let has_failed = (stage.fails)(&runs.report);
@@ -108,6 +101,7 @@ impl<'a> Series<'a> {
                 return self.pass(passed);
             }
             if self.needs_real_clock(&runs.report) {
+                self.progress.warn_of_blocking(&fitted(BLOCKS));
                 return self.run_stages(&Case {
                     traced: Some(false),
                     ..given.clone()
@@ -213,6 +207,10 @@ impl<'a> Series<'a> {
             ..self.args.options.output.clone()
         };
         let progress = self.progress.for_part_of_challenge();
+        progress.set_subject(format!(
+            "{} with seed {}, runs {}: ",
+            self.challenge.name, self.first, stage.name
+        ));
         if !stage.is_on_page {
             progress.hold();
         }

@@ -20,6 +20,18 @@ pub(super) struct Challenge {
     /// Targets that the run must meet besides being valid.
     pub(super) targets: &'static [Target],
     pub(super) sequel: Option<Sequel>,
+    /// What Glomer's own solution needs. The tests of the solutions keep it true.
+    pub(super) cost: Cost,
+}
+
+/// The messages between nodes and services for each operation, and the bytes of their bodies.
+pub(super) struct Cost {
+    pub(super) messages: f64,
+    pub(super) bytes: f64,
+}
+
+const fn cost(messages: f64, bytes: f64) -> Cost {
+    Cost { messages, bytes }
 }
 
 /// What follows once the official runs have passed.
@@ -94,6 +106,7 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         case: || load(1, 10, 5.0),
         targets: &[],
         sequel: None,
+        cost: cost(0.0, 0.0),
     },
     Challenge {
         name: "2",
@@ -107,6 +120,7 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         },
         targets: &[],
         sequel: None,
+        cost: cost(0.0, 0.0),
     },
     Challenge {
         name: "3a",
@@ -116,6 +130,7 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         case: || load(1, 20, 10.0),
         targets: &[],
         sequel: None,
+        cost: cost(0.0, 0.0),
     },
     Challenge {
         name: "3b",
@@ -125,6 +140,7 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         case: || load(5, 20, 10.0),
         targets: &[],
         sequel: None,
+        cost: cost(2.22, 227.0),
     },
     Challenge {
         name: "3c",
@@ -137,6 +153,7 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         },
         targets: &[],
         sequel: None,
+        cost: cost(2.84, 280.0),
     },
     Challenge {
         name: "3d",
@@ -149,6 +166,7 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         },
         targets: &[messages(30.0), median(400.0), maximum(600.0)],
         sequel: Some(Sequel::Partitions),
+        cost: cost(1.88, 196.0),
     },
     Challenge {
         name: "3e",
@@ -161,6 +179,7 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         },
         targets: &[messages(20.0), median(1_000.0), maximum(2_000.0)],
         sequel: Some(Sequel::OptionalPartitions),
+        cost: cost(1.88, 196.0),
     },
     Challenge {
         name: "4",
@@ -173,6 +192,7 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         },
         targets: &[],
         sequel: Some(Sequel::Contention),
+        cost: cost(1.04, 113.0),
     },
     Challenge {
         name: "5a",
@@ -182,6 +202,7 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         case: || busy(1),
         targets: &[],
         sequel: Some(Sequel::Contention),
+        cost: cost(0.0, 0.0),
     },
     Challenge {
         name: "5b",
@@ -191,6 +212,7 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         case: || busy(2),
         targets: &[],
         sequel: Some(Sequel::Contention),
+        cost: cost(6.45, 534.0),
     },
     Challenge {
         name: "5c",
@@ -200,6 +222,7 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         case: || busy(2),
         targets: &[],
         sequel: Some(Sequel::Contention),
+        cost: cost(1.44, 225.0),
     },
     Challenge {
         name: "6a",
@@ -209,6 +232,7 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         case: || transactions(1, "read-uncommitted"),
         targets: &[],
         sequel: None,
+        cost: cost(0.0, 0.0),
     },
     Challenge {
         name: "6b",
@@ -221,6 +245,7 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         },
         targets: &[REPLICATION],
         sequel: None,
+        cost: cost(0.02, 37.0),
     },
     Challenge {
         name: "6c",
@@ -233,5 +258,6 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         },
         targets: &[REPLICATION],
         sequel: None,
+        cost: cost(0.02, 37.0),
     },
 ];

@@ -33,7 +33,7 @@ use self::checker::Checker;
 use self::page::Page;
 use crate::command::stored::settings::{self, CheckOptions};
 use crate::command::stored::upgrade::maelstrom_crash;
-use crate::command::terminal::brief::Paint;
+use crate::command::terminal::brief::print_verdict;
 use crate::command::terminal::layout::{print, print_error};
 use crate::command::terminal::speed::note_if_unoptimised;
 use crate::drivers::terminal;
@@ -298,7 +298,7 @@ fn print_answer(
     if !is_for_person {
         return Ok(());
     }
-    Paint::for_stdout().print_verdict(ending, caveat(recording, checked).as_deref())
+    print_verdict(ending, caveat(recording, checked).as_deref())
 }
 
 /// Returns what a valid verdict would hide.

@@ -19,7 +19,7 @@ use glomer_test::internal::stored::save::HISTORIES;
 
 use super::{Args, page, shown};
 use crate::command::stored::{self, settings};
-use crate::command::terminal::brief::{Paint, print_denial};
+use crate::command::terminal::brief::{print_closing, print_denial};
 use crate::command::terminal::layout::{print, print_error};
 use crate::drivers::terminal;
 
@@ -86,7 +86,7 @@ pub(super) fn check(dir: &Path, report: &Report, args: &Args) -> io::Result<Exit
     }
     print_denial(report);
     if is_for_person {
-        Paint::for_stdout().print_closing(report)?;
+        print_closing(report)?;
     } else if let Some(caveat) = &results.caveat
         && report.ending_alone() == Ending::Valid
     {

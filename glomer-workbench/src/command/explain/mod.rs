@@ -18,7 +18,7 @@ use glomer_test::internal::stored::steps::DATA as STEPS;
 
 use crate::command::stored::page::PageOf;
 use crate::command::stored::{self, StoredRun, has_related};
-use crate::command::terminal::brief::{Paint, brief, print_denial};
+use crate::command::terminal::brief::{brief, print_closing, print_denial, print_why};
 use crate::command::terminal::layout::{self, print, print_error};
 use crate::command::terminal::shell::{shell_command, this_program};
 use crate::command::test::saving;
@@ -89,7 +89,6 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
         print_error(warning);
     }
     print(brief(&report))?;
-    let paint = Paint::for_stdout();
     let why = &report.results.why;
     if let Some(problems) = report.problems() {
         print(&problems)?;
@@ -114,9 +113,9 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
                 command(&args.dir, &["--steps"]),
             ))?;
         }
-        paint.print_why(why.brief())?;
+        print_why(why.brief())?;
         for trail in &why.trails {
-            paint.print_why(trail.to_string())?;
+            print_why(trail.to_string())?;
         }
         if let Some(way) = report.way_to_remedy(&std::path::absolute(args.dir.join(SCHEDULE))?) {
             print(&way)?;
@@ -135,7 +134,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
         ))?;
     }
     print_denial(&report);
-    paint.print_closing(&report)?;
+    print_closing(&report)?;
     if let Some(page) = page {
         print_error(&format!("Full report: {}", page.display()));
     }

@@ -10,6 +10,7 @@ use glomer_test::internal::is_installed;
 use glomer_test::internal::stored::folder;
 
 use self::source::Source;
+use crate::command::challenge;
 use crate::command::options::workspace::{cargo, no_cargo};
 use crate::command::terminal::shell::shell_command;
 use crate::drivers::terminal::{print, print_error};
@@ -209,7 +210,12 @@ pub fn run(args: &Args) -> io::Result<ExitCode> {
     };
     // If the crate has the name of another challenge, a sibling in its workspace may run instead.
     let package = workspace.map_or(String::new(), |_| format!(" --package {name}"));
-    let run = node.run.map(|run| format!("{glomer} {run}{package}"));
+    // A learner begins with the first challenge of the workload.
+    let first = challenge::first_of(node.workload).filter(|_| args.skeleton);
+    let run = first
+        .map(|name| format!("challenge {name}"))
+        .or(node.run.map(str::to_owned));
+    let run = run.map(|run| format!("{glomer} {run}{package}"));
     let steps = steps(run, has_alias);
     write(
         folder,

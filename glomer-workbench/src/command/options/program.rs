@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 use std::ffi::OsString;
-use std::io::{self, BufRead, ErrorKind, IsTerminal};
+use std::fs::File;
+use std::io::{self, BufRead, BufReader, ErrorKind, IsTerminal, Read};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
@@ -41,7 +42,7 @@ pub struct ProgramOptions {
     /// Path to the program that runs a node
     ///
     /// If no such file exists, this is the name of a binary of the workspace or of --package, as for
-    /// `cargo run`.
+    /// `cargo run`, or else of a program in the PATH, such as python3.
     #[arg(long, value_name = "PATH", conflicts_with = "example")]
     #[arg(help_heading = "What to run")]
     bin: Option<PathBuf>,
@@ -159,6 +160,11 @@ impl ProgramOptions {
                     ..self.clone()
                 }
                 .build(&[]),
+                None if is_name(path)
+                    && let Ok(found) = which::which(path) =>
+                {
+                    executable(&found)
+                }
                 None => executable(path),
             },
             (Some(path), Some(package)) if !is_name(path) => {
@@ -228,7 +234,7 @@ impl ProgramOptions {
         for line in build
             .stdout
             .take()
-            .map(io::BufReader::new)
+            .map(BufReader::new)
             .into_iter()
             .flat_map(BufRead::lines)
         {
@@ -470,7 +476,32 @@ fn executable(path: &Path) -> io::Result<PathBuf> {
         };
         return Err(complaint(ErrorKind::PermissionDenied, text));
     }
+    if let Some(interpreter) =
+        interpreter(path).filter(|interpreter| !Path::new(interpreter).exists())
+    {
+        let cure = if interpreter.ends_with('\r') {
+            "save the file with the line ends of Unix"
+        } else {
+            "write a line such as #!/usr/bin/env python3"
+        };
+        let text = format!(
+            "its first line names the interpreter {interpreter:?}, which does not exist; {cure}"
+        );
+        return Err(complaint(ErrorKind::NotFound, text));
+    }
     std::path::absolute(path)
+}
+
+/// Returns the program that the first line of a script names.
+fn interpreter(script: &Path) -> Option<String> {
+    // Linux reads no more of that line.
+    const MAX_LINE: u64 = 256;
+    let mut line = String::new();
+    BufReader::new(File::open(script).ok()?.take(MAX_LINE))
+        .read_line(&mut line)
+        .ok()?;
+    let command = line.strip_prefix("#!")?.trim_start();
+    Some(command.split([' ', '\t', '\n']).next()?.to_owned())
 }
 
 /// Explains that a folder is not a program, and suggests what the user may mean.
@@ -489,6 +520,9 @@ fn instead_of_folder(path: &Path) -> String {
 fn missing(path: &Path) -> String {
     let full = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
     let mut text = format!("{} does not exist", full.display());
+    if is_name(path) {
+        text.push_str(", and the PATH has no such program");
+    }
     if let Ok(metadata) = metadata() {
         text += &select_one(metadata.binaries().map(|binary| &*binary.target.name));
     }

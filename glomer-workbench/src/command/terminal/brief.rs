@@ -3,72 +3,49 @@
 use std::fmt::Write;
 use std::io::{self, IsTerminal};
 
-use anstream::{AutoStream, ColorChoice};
-use clap::builder::styling::{AnsiColor, Style};
 use glomer_checkers_core::history::OpType;
 use glomer_checkers_core::internal::set_full;
 use glomer_runtime::driver::is_service;
 use glomer_test::internal::judge::ending::{Ending, Reader};
 use glomer_test::internal::report::Report;
-use glomer_test::internal::report::blocks::{Block, Blocks};
+use glomer_test::internal::report::blocks::{Block, Blocks, Tone};
 
-use super::layout::{print, print_error, print_styled};
+use super::layout::{print, print_error};
 
-/// Styles for text on standard output. Without a terminal, or if the user turned colors off, the
-/// text stays plain.
-#[derive(Clone, Copy)]
-pub(crate) struct Paint {
-    is_colored: bool,
-    reader: Reader,
+/// Prints reasons, with the headline of each in bold.
+pub(crate) fn print_why(why: impl Into<Blocks>) -> io::Result<()> {
+    why.into().0.into_iter().try_for_each(|block| {
+        let Block::Prose(text) = block else {
+            return print(Blocks(vec![block]));
+        };
+        text.split('\n').try_for_each(|line| {
+            if line.starts_with(' ') {
+                print(line)
+            } else {
+                print(Blocks::from(line).in_tone(Tone::Heading))
+            }
+        })
+    })
 }
 
-impl Paint {
-    pub(crate) fn for_stdout() -> Paint {
-        Paint {
-            is_colored: AutoStream::choice(&io::stdout()) != ColorChoice::Never,
-            reader: if io::stdout().is_terminal() {
-                Reader::Person
-            } else {
-                Reader::Script
-            },
-        }
-    }
+/// Prints the last line of a run, in the color of its verdict.
+pub(crate) fn print_closing(report: &Report) -> io::Result<()> {
+    print_verdict(report.ending_alone(), report.results.caveat.as_deref())
+}
 
-    fn print(self, style: Style, text: &str) -> io::Result<()> {
-        print_styled(text, if self.is_colored { style } else { Style::new() })
-    }
-
-    /// Prints reasons, with the headline of each in bold.
-    pub(crate) fn print_why(self, why: impl Into<Blocks>) -> io::Result<()> {
-        why.into().0.into_iter().try_for_each(|block| {
-            let Block::Prose(text) = block else {
-                return print(Blocks(vec![block]));
-            };
-            text.split('\n').try_for_each(|line| {
-                if line.starts_with(' ') {
-                    print(line)
-                } else {
-                    self.print(Style::new().bold(), line)
-                }
-            })
-        })
-    }
-
-    /// Prints the last line of a run, in the color of its verdict.
-    pub(crate) fn print_closing(self, report: &Report) -> io::Result<()> {
-        self.print_verdict(report.ending_alone(), report.results.caveat.as_deref())
-    }
-
-    /// Prints the last line for an ending. `caveat` is what a valid verdict would hide.
-    pub(crate) fn print_verdict(self, ending: Ending, caveat: Option<&str>) -> io::Result<()> {
-        let color = match ending {
-            Ending::Valid if caveat.is_none() => AnsiColor::Green,
-            Ending::Valid | Ending::Unknown => AnsiColor::Yellow,
-            Ending::Invalid | Ending::Broken => AnsiColor::Red,
-        };
-        let style = Style::new().bold().fg_color(Some(color.into()));
-        self.print(style, &ending.closing(caveat, self.reader))
-    }
+/// Prints the last line for an ending. `caveat` is what a valid verdict would hide.
+pub(crate) fn print_verdict(ending: Ending, caveat: Option<&str>) -> io::Result<()> {
+    let tone = match ending {
+        Ending::Valid if caveat.is_none() => Tone::Success,
+        Ending::Valid | Ending::Unknown => Tone::Caveat,
+        Ending::Invalid | Ending::Broken => Tone::Failure,
+    };
+    let reader = if io::stdout().is_terminal() {
+        Reader::Person
+    } else {
+        Reader::Script
+    };
+    print(Blocks::from(ending.closing(caveat, reader)).in_tone(tone))
 }
 
 /// Says why a valid run fails the command, if it is the only run.

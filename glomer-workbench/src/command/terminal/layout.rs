@@ -4,7 +4,6 @@ use std::fmt::Display;
 use std::io;
 use std::os::fd::AsFd;
 
-use clap::builder::styling::Style;
 use glomer_test::internal::report::blocks::Blocks;
 use terminal_size::{Width, terminal_size_of};
 
@@ -18,11 +17,7 @@ const WIDTH: usize = 100;
 /// # Errors
 /// If the text cannot be written.
 pub(crate) fn print(text: impl Into<Blocks>) -> io::Result<()> {
-    print_styled(text, Style::new())
-}
-
-pub(super) fn print_styled(text: impl Into<Blocks>, style: Style) -> io::Result<()> {
-    terminal::print_styled(&text.into().within(width_of(io::stdout())), style)
+    terminal::print_blocks(&text.into(), width_of(io::stdout()))
 }
 
 /// Prints prose to standard error.
@@ -32,16 +27,12 @@ pub(crate) fn print_error(text: &impl Display) {
 
 /// Returns prose for standard error, where [`Progress`](crate::drivers::progress::Progress) prints it.
 pub(crate) fn fitted(text: impl Display) -> String {
-    fitted_blocks(&text.to_string().into())
-}
-
-pub(crate) fn fitted_blocks(blocks: &Blocks) -> String {
-    blocks.within(width_of(io::stderr()))
+    Blocks::from(text.to_string()).within(width_of(io::stderr()))
 }
 
 /// Prints blocks to standard error.
 pub(crate) fn print_error_blocks(blocks: &Blocks) {
-    terminal::print_error(&fitted_blocks(blocks));
+    terminal::print_error_blocks(blocks, width_of(io::stderr()));
 }
 
 /// Returns the width of diagrams.

@@ -1,6 +1,6 @@
 //! `glomer test`: runs nodes, checks the history, and writes the results.
 
-mod failure;
+pub(super) mod failure;
 pub mod fit;
 pub(super) mod job;
 mod other_workload;

@@ -3,6 +3,7 @@
 use std::io;
 
 use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::internal::shortened;
 use glomer_test::internal::inquiry::confirmation;
 use glomer_test::internal::judge::Ending;
 use glomer_test::internal::judge::Trial;
@@ -15,7 +16,7 @@ use glomer_test::internal::search::Event;
 use super::job::Job;
 use crate::command::options::Output;
 use crate::command::terminal::brief::brief;
-use crate::command::terminal::layout::{fitted, print};
+use crate::command::terminal::layout::{fitted, print, width};
 use crate::drivers::progress::Progress;
 use crate::drivers::terminal;
 
@@ -37,7 +38,12 @@ impl Job<'_> {
             Event::NewKind {
                 report,
                 shrinks: true,
-            } => self.progress.print(&fitted(announcement(report))),
+            } => {
+                let announcement = announcement(report);
+                self.progress.print_to_log(&fitted(&announcement));
+                self.progress
+                    .set_subject(shortened(&announcement, width() * 2 / 3) + " ");
+            }
             Event::Shrinking(headway) => self.progress.set_activity(headway.to_string()),
             _ => {}
         }

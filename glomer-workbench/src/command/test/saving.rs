@@ -72,6 +72,7 @@ impl<'a> Saver<'a> {
                 .inspect_err(|_| self.stop(report))?,
             Event::Investigated(run) => {
                 let stored = job.store_smallest(run.smallest.as_mut(), &self.dir);
+                job.progress.set_subject(String::new());
                 job.progress.clear();
                 stored.inspect_err(|_| self.stop(&run.report))?;
                 self.failure = (run.report.ending() != Ending::Valid).then(|| {
@@ -235,7 +236,7 @@ impl Job<'_> {
         self.command_of(report.case.shareable(), report, dir)
     }
 
-    fn command_of(&self, mut case: Case, report: &Trial, dir: &Path) -> String {
+    pub(super) fn command_of(&self, mut case: Case, report: &Trial, dir: &Path) -> String {
         // Only the schedule has the rules of a challenge, and its limit on operations.
         if self.challenge.get().is_some() {
             case.schedule.get_or_insert_default();

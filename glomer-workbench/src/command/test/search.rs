@@ -18,8 +18,8 @@ use super::job::Job;
 use super::saving::Saver;
 use super::seeds::while_wanted;
 use crate::command::options::Selection;
-use crate::command::terminal::brief::Paint;
-use crate::command::terminal::layout::{fitted, fitted_blocks};
+use crate::command::terminal::brief::print_verdict;
+use crate::command::terminal::layout::{fitted, print_error_blocks};
 use crate::drivers::progress::Progress;
 use crate::drivers::terminal;
 use crate::report::store;
@@ -83,7 +83,7 @@ pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Re
         job.progress.print_always(&fitted(both));
     }
     if !job.output.json {
-        Paint::for_stdout().print_verdict(summary.ending(), summary.caveat().as_deref())?;
+        print_verdict(summary.ending(), summary.caveat().as_deref())?;
     }
     Ok(summary.ending())
 }
@@ -181,15 +181,21 @@ impl Printer<'_> {
         if is_first && problem.is_none() && !job.output.json {
             // The lines of other runs may come in between.
             let failure = self.saver.failure.take();
-            self.last_failure = failure
-                .map(|failure| failure.after(&format!("The failure of seed {}:\n", report.seed)));
+            self.last_failure = failure.map(|failure| {
+                let mut text = Blocks::from(format!("The failure of seed {}:", report.seed));
+                text.push(failure);
+                text
+            });
         }
     }
 
     fn flush(&mut self) {
         if let Some(failure) = self.last_failure.take() {
             let progress = &self.saver.job.progress;
-            progress.print_always(&fitted_blocks(&failure.after("\n")));
+            progress.above(|| {
+                print_error_blocks(&"".into());
+                print_error_blocks(&failure);
+            });
         }
     }
 

@@ -14,8 +14,8 @@ use super::output::show;
 use super::saving::Saver;
 use super::seeds::while_wanted;
 use crate::command::options::Selection;
-use crate::command::terminal::brief::{Paint, print_denial};
-use crate::command::terminal::layout::{print_error, print_error_blocks};
+use crate::command::terminal::brief::{print_closing, print_denial, print_verdict};
+use crate::command::terminal::layout::{print, print_error, print_error_blocks};
 use crate::drivers::NodeKind;
 
 pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Result<Ending> {
@@ -110,7 +110,7 @@ impl Series<'_> {
             } else {
                 Ending::Valid
             };
-            Paint::for_stdout().print_verdict(ending, run.report.results.caveat.as_deref())?;
+            print_verdict(ending, run.report.results.caveat.as_deref())?;
         }
         Ok(())
     }
@@ -128,13 +128,12 @@ impl Series<'_> {
             job.advise_on_workload()?;
         }
         if let Some(failure) = &self.saver.failure {
-            let paint = Paint::for_stdout();
             if report.ending() == Ending::Broken {
                 print_error_blocks(failure);
             } else {
-                paint.print_why(failure.clone())?;
+                print(failure.clone())?;
             }
-            return paint.print_closing(report);
+            return print_closing(report);
         }
 
         let repeat = if self.prints_command {

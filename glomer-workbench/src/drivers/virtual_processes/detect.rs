@@ -47,6 +47,13 @@ impl DetectedClock {
     pub fn takes_long(&self) -> bool {
         self.0.get() == Some(&ClockSupport::None)
     }
+
+    /// Returns whether the programs speak the clock protocol, as those that are written with Glomer do.
+    pub(crate) fn is_of_glomer(&self) -> bool {
+        self.0
+            .get()
+            .is_some_and(|support| *support != ClockSupport::None)
+    }
 }
 
 /// Runs a plan with processes in virtual time, whether or not they speak the clock protocol. The

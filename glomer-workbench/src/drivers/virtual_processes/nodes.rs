@@ -312,7 +312,16 @@ impl VirtualNodes for ProcessNodes<'_> {
         if let Some(progress) = &self.control.progress
             && self.failure.is_none()
         {
-            progress.observe(observation, self.control.interrupt.load(Ordering::Relaxed));
+            let errors = observation
+                .is_slow()
+                .then(|| self.logs.errors().ok())
+                .flatten();
+            match errors.and_then(|errors| errors.wasteful.into_iter().next()) {
+                Some(warning) => progress.warn_of_blocking(&warning),
+                None => {
+                    progress.observe(observation, self.control.interrupt.load(Ordering::Relaxed))
+                }
+            }
         }
     }
 

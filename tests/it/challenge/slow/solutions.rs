@@ -25,6 +25,15 @@ fn assert_passes(challenge: &str, program: &[&str]) {
         "{printed}{}",
         String::from_utf8_lossy(&output.stderr)
     );
+
+    // A challenge shows learners these figures as those of our solution.
+    if let Some((_, cost)) = printed.split_once("Per operation: ") {
+        let (measured, stated) = cost.split_once(" (our solution: ").unwrap();
+        assert!(
+            stated.starts_with(&format!("{measured})")),
+            "update `cost` of {challenge} to {measured}"
+        );
+    }
 }
 
 #[test]

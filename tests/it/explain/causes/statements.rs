@@ -121,10 +121,7 @@ fn explain_closes_with_the_caveat_of_the_run() {
 fn the_table_of_a_search_names_the_reason_of_why() {
     let text = test_flood(&Sandbox::new(GLOMER), "-w g-set --runs 2");
     let (_, table) = text.split_once("kind of failure").expect(&text);
-    assert_in_order(
-        table.lines().nth(1).unwrap(),
-        &["malformed reply to `read`"],
-    );
+    assert_in_order(table.lines().nth(1).unwrap(), &["n0 rejected `add`"]);
 }
 
 #[test]

@@ -262,7 +262,7 @@ fn suggest(_: &Stranger) {}
 #[test]
 fn explains_a_node_without_logs_by_its_failed_operations() {
     let why = why_with(kafka(1), |_| Stranger);
-    assert!(why.starts_with("Why: no `"), "{why}");
+    assert!(why.starts_with("Why: n0 rejected `"), "{why}");
     assert!(why.contains("no `send` succeeded"), "{why}");
     assert!(!why.contains("depends on another"), "{why}");
 }

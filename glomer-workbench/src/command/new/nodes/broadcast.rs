@@ -55,15 +55,32 @@ mod tests {
     use glomer_test::workloads::Broadcast;
     use glomer_test::{Test, faults};
 
-    #[test]
-    fn holds_under_faults() {
+    fn test(nodes: usize) -> Test {
         Test::new(Broadcast::default())
-            .nodes(5)
+            .nodes(nodes)
             .rate(10.0)
             .time_limit(Duration::from_secs(20))
-            .nemesis(faults::network())
             .seeds(0..20)
-            .run::<super::State>()
-            .assert_valid();
+    }
+
+    #[test]
+    fn challenge_3a_one_node() {
+test(1).run::<super::State>().assert_valid();
+    }
+
+    #[test]
+    fn challenge_3b_five_nodes() {
+test(5).run::<super::State>().assert_valid();
+    }
+
+    #[test]
+    fn challenge_3c_partitions() {
+test(5).nemesis(faults::Partition).run::<super::State>().assert_valid();
+    }
+
+    /// This goes beyond the challenge: the network also loses, delays and duplicates messages.
+    #[test]
+    fn beyond_the_challenge_lossy_network() {
+test(5).nemesis(faults::network()).run::<super::State>().assert_valid();
     }
 }

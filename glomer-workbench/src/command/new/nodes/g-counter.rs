@@ -51,15 +51,22 @@ mod tests {
     use glomer_test::workloads::GCounter;
     use glomer_test::{Test, faults};
 
-    #[test]
-    fn holds_under_faults() {
+    fn test(nodes: usize) -> Test {
         Test::new(GCounter)
-            .nodes(3)
+            .nodes(nodes)
             .rate(20.0)
             .time_limit(Duration::from_secs(20))
-            .nemesis(faults::network())
             .seeds(0..20)
-            .run::<super::State>()
-            .assert_valid();
+    }
+
+    #[test]
+    fn challenge_4_partitions() {
+test(3).nemesis(faults::Partition).run::<super::State>().assert_valid();
+    }
+
+    /// This goes beyond the challenge: the network also loses and duplicates messages, even those to a store.
+    #[test]
+    fn beyond_the_challenge_lossy_network() {
+test(3).nemesis(faults::network()).run::<super::State>().assert_valid();
     }
 }

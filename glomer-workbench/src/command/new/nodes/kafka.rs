@@ -57,20 +57,26 @@ fn main() -> std::process::ExitCode {
 mod tests {
     use std::time::Duration;
 
-    use glomer_test::Test;
-    use glomer_test::faults::Pause;
     use glomer_test::workloads::Kafka;
+    use glomer_test::{Test, faults};
 
-    #[test]
-    fn holds_under_faults() {
+    fn test(nodes: usize) -> Test {
         Test::new(Kafka::default())
-            .nodes(1)
-            .concurrency(2)
+            .nodes(nodes)
+            .concurrency(2 * nodes)
             .rate(20.0)
             .time_limit(Duration::from_secs(20))
-            .nemesis(Pause)
             .seeds(0..20)
-            .run::<super::State>()
-            .assert_valid();
+    }
+
+    #[test]
+    fn challenge_5a_one_node() {
+test(1).run::<super::State>().assert_valid();
+    }
+
+    /// This goes beyond the challenge: nodes stand still for a while.
+    #[test]
+    fn beyond_the_challenge_pauses() {
+test(1).nemesis(faults::Pause).run::<super::State>().assert_valid();
     }
 }

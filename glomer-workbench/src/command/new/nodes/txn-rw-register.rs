@@ -56,9 +56,8 @@ fn main() -> std::process::ExitCode {
 mod tests {
     use std::time::Duration;
 
-    use glomer_test::Test;
-    use glomer_test::faults::Pause;
     use glomer_test::workloads::TxnRwRegister;
+    use glomer_test::{Test, faults};
 
     fn test(nodes: usize) -> Test {
         Test::new(TxnRwRegister::default())
@@ -66,22 +65,22 @@ mod tests {
             .concurrency(2 * nodes)
             .rate(20.0)
             .time_limit(Duration::from_secs(20))
-            .nemesis(Pause)
             .seeds(0..20)
     }
 
     #[test]
-    fn holds_on_one_node() {
-        test(1).run::<super::State>().assert_valid();
+    fn challenge_6a_one_node() {
+test(1).run::<super::State>().assert_valid();
     }
 
+    /// This goes beyond the challenge: nodes stand still for a while.
     #[test]
-    fn holds_on_three_nodes() {
-        test(3)
+    fn beyond_the_challenge_three_nodes_with_pauses() {
+test(3)
+            .nemesis(faults::Pause)
             // This allows stale reads, so nodes that do not replicate only get a warning.
             // `glomer challenge 6c` fails them.
             .consistency_models(["read-committed".parse().unwrap()])
-            .run::<super::State>()
-            .assert_valid();
+.run::<super::State>().assert_valid();
     }
 }

@@ -33,15 +33,22 @@ mod tests {
     use glomer_test::workloads::UniqueIds;
     use glomer_test::{Test, faults};
 
-    #[test]
-    fn holds_under_faults() {
+    fn test(nodes: usize) -> Test {
         Test::new(UniqueIds)
-            .nodes(3)
+            .nodes(nodes)
             .rate(20.0)
             .time_limit(Duration::from_secs(20))
-            .nemesis(faults::all())
             .seeds(0..20)
-            .run::<super::State>()
-            .assert_valid();
+    }
+
+    #[test]
+    fn challenge_2_partitions() {
+test(3).nemesis(faults::Partition).run::<super::State>().assert_valid();
+    }
+
+    /// This goes beyond the challenge: nodes also crash and restart, so a counter begins again.
+    #[test]
+    fn beyond_the_challenge_crashes() {
+test(3).nemesis(faults::all()).run::<super::State>().assert_valid();
     }
 }

@@ -1,6 +1,7 @@
 //! Broadcast, challenge 3: every value reaches every node.
 //!
-//! The test has partitions, as challenge 3c does, so messages between nodes get lost.
+//! Begin with 3a, which has one node: `cargo test 3a`. 3b has five nodes, and in 3c, partitions drop
+//! messages between them.
 //!
 //! To send a message to other nodes, write a handler for it. `#[handler("merge")] fn merge(…)`
 //! defines the struct `Merge`, which `cx.send(peer, Merge { … })` sends. `cx.peers()` names the other

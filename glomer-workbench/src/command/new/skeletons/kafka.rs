@@ -1,6 +1,6 @@
 //! Kafka-style logs, challenge 5: each key has a log, in which each message keeps one offset.
 //!
-//! The test has one node, as challenge 5a does. For 5b, change it to `.nodes(2)`. The nodes must then
+//! The tests have one node, as challenge 5a does. For 5b, change them to `test(2)`. The nodes must then
 //! agree on offsets, for example through the service lin-kv. The handlers are `async`, so that they can
 //! wait for it:
 //!
