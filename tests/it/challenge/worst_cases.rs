@@ -273,20 +273,16 @@ mod slow {
     #[ignore = "slow"]
     fn without_the_tracer_challenge_2_runs_in_real_time() {
         let sandbox = Sandbox::new(GLOMER);
-        let args = [
-            "challenge",
-            "2",
-            "--seed",
-            "1",
-            "--traced",
-            "false",
-            "--bin",
-        ];
-        let node = [bin("solution"), "--", "unique_ids"];
-        let (code, text) = sandbox.glomer(&[&args[..], &node].concat());
+        let (clocks, node) = (sandbox.path("clocks"), bin("solution"));
+        sandbox.script(&format!(
+            "#!/bin/sh\necho ${{GLOMER_CLOCK:-real}} >>{clocks:?}\nexec {node} unique_ids\n"
+        ));
+        let (code, text) = sandbox.glomer("challenge 2 --seed 1 --traced false --bin ./node.py");
+        assert_eq!(code, Some(0), "{text}");
+        let clocks = sandbox.read("clocks");
         assert!(
-            code == Some(0) && text.contains("further runs in real time"),
-            "{text}"
+            !clocks.starts_with("real") && clocks.contains("real"),
+            "{clocks}"
         );
     }
 

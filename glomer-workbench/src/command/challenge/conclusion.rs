@@ -77,7 +77,7 @@ impl Series<'_> {
         let (dir, _) = job.store(&mut report)?;
         self.finish(&job, &report, &dir, &mut run)?;
         if run.caveat.is_some() {
-            run.notes = self.challenge.hint(run.caveat, job.clock.is_of_glomer());
+            run.notes = self.challenge.hint(run.caveat, job.uses_glomer());
         }
         run.notes.extend(way_to_output(&report, &dir));
         Ok(run)

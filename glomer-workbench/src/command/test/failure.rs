@@ -79,11 +79,7 @@ impl Job<'_> {
         match challenge {
             // The reason for a run that could not finish has its own advice.
             Some(_) if lesson == Some(Name::CutShort) => {}
-            Some(run) => text.extend(challenge::hint(
-                &run.name,
-                lesson,
-                self.clock.is_of_glomer(),
-            )),
+            Some(run) => text.extend(challenge::hint(&run.name, lesson, self.uses_glomer())),
             None => text.extend(steps::pointer(&shown_dir)),
         }
         text.push(format!(

@@ -15,6 +15,14 @@ use crate::command::options::workspace::source_of;
 use crate::drivers::NodeKind;
 
 impl Job<'_> {
+    /// Returns whether the node is written with Glomer. Programs in other languages may speak the clock protocol, too.
+    pub(crate) fn uses_glomer(&self) -> bool {
+        let NodeKind::Processes(launch) = self.nodes else {
+            return false;
+        };
+        self.clock.speaks_protocol() && is_built_by_cargo(&launch.program)
+    }
+
     /// Returns the lines that keep the failure in `dir` as a test, if the node is written with Glomer.
     pub(super) fn way_to_test(&self, report: &Report, dir: &Path) -> Option<Blocks> {
         let NodeKind::Processes(launch) = self.nodes else {

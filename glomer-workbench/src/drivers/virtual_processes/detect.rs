@@ -48,8 +48,8 @@ impl DetectedClock {
         self.0.get() == Some(&ClockSupport::None)
     }
 
-    /// Returns whether the programs speak the clock protocol, as those that are written with Glomer do.
-    pub(crate) fn is_of_glomer(&self) -> bool {
+    /// Returns whether the programs are known to speak the clock protocol.
+    pub(crate) fn speaks_protocol(&self) -> bool {
         self.0
             .get()
             .is_some_and(|support| *support != ClockSupport::None)

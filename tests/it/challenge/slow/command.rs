@@ -157,7 +157,7 @@ fn later_runs_are_parallel_and_print_what_a_single_core_prints() {
         let (text, _) = text.split_once("Report: ").expect(&text);
         text.to_owned()
     });
-    assert!(parallel.contains("4 of 5 runs passed"), "{parallel}");
+    assert!(parallel.contains("Why: value 116 is lost."), "{parallel}");
     assert_eq!(parallel.matches(" whose src is ").count(), 1, "{parallel}");
     assert_eq!(parallel, single);
 }
@@ -237,12 +237,12 @@ fn a_challenge_without_targets_prints_its_messages_per_operation() {
     let results = fs::read(dir.path().join("store/latest/results.json")).unwrap();
     let results: Value = serde_json::from_slice(&results).unwrap();
     let each: f64 = results["net"]["servers"]["msgs-per-op"].as_f64().unwrap();
-    let line = format!("\n  Messages per operation: {each:.2}\n");
+    let line = format!("\n  Per operation: {each:.2} messages, ");
     assert!(printed.contains(&line), "{line}{printed}");
     // A single node sends nothing.
     let printed = run("3a");
     assert!(printed.ends_with("Challenge 3a is done.\n"), "{printed}");
-    assert!(!printed.contains("messages between nodes"), "{printed}");
+    assert!(!printed.contains("Per operation"), "{printed}");
 }
 
 #[test]
@@ -264,13 +264,17 @@ fn an_invalid_challenge_is_explained() {
     let ran = glomer(dir.path(), &args);
     assert_eq!(ran.status.code(), Some(1), "{}", stderr(&ran));
     let printed = stdout(&ran);
-    assert!(printed.contains("3b is invalid.\n"), "{printed}");
-    // Only the second run has so many values, also with those of the probes.
-    let runs = "1 of 2 runs passed; the last one failed";
-    assert!(printed.contains(runs), "{printed}");
-    assert!(printed.contains(" is lost"), "{printed}");
+    // Only the second run has so many values, even with those of the probes.
+    for part in [
+        "Why: value 109 is lost.",
+        "/smallest/index.html",
+        " --seed 6 ",
+    ] {
+        assert!(printed.contains(part), "{printed}");
+    }
+    // This node speaks the clock protocol, but is not written with Glomer.
     assert!(
-        printed.contains(" → 1 operation, 0 faults, on "),
+        printed.contains("Hint: ") && !printed.contains("cx."),
         "{printed}"
     );
     let printed = printed + &stderr(&ran);
@@ -326,10 +330,7 @@ fn programs_are_found_by_name() {
         text.contains("Testing the binary maelstrom-unique-ids "),
         "{text}"
     );
-    assert!(
-        text.contains("The run of 1 could not be completed.\n"),
-        "{text}"
-    );
+    assert!(text.contains("Why: n0 ended at its start"), "{text}");
 
     fs::write(dir.path().join("src/bin/other.rs"), "fn main() {}").unwrap();
     let ran = glomer(dir.path(), &["1"]);
@@ -524,7 +525,7 @@ fn a_challenge_can_skip_shrinking_and_show_standard_error() {
             "{text}"
         );
         (
-            text.contains("Smallest run"),
+            text.contains("/smallest/index.html"),
             stderr(&ran).matches("reading").count() > 20,
         )
     };

@@ -30,19 +30,13 @@ fn test(dir: &Path, filter: &str) -> (bool, String) {
 
 #[test]
 #[ignore = "slow"]
-fn the_test_that_a_challenge_prints_compiles_and_fails_until_the_fix() {
+fn the_test_that_the_command_prints_compiles_and_fails_until_the_fix() {
     let workspace = Workspace::new();
     let dir = workspace.path();
-    for (workload, challenge, right, wrong) in [
-        (
-            "echo",
-            "1",
-            "    echo\n}",
-            "    echo.get(0).cloned().into()\n}",
-        ),
+    for (workload, right, wrong) in [
+        ("echo", "    echo\n}", "    echo.get(0).cloned().into()\n}"),
         (
             "broadcast",
-            "3a",
             "state.messages.clone()\n}",
             "state.messages.iter().copied().skip(1).collect()\n}",
         ),
@@ -55,7 +49,19 @@ fn the_test_that_a_challenge_prints_compiles_and_fails_until_the_fix() {
         fs::write(&main, solution.replace(right, wrong)).unwrap();
         let failed = glomer(
             dir,
-            &["challenge", challenge, "-p", &name, "--clock", "virtual"],
+            &[
+                "test",
+                "-w",
+                workload,
+                "--node-count",
+                "1",
+                "--seed",
+                "1",
+                "-p",
+                &name,
+                "--clock",
+                "virtual",
+            ],
         );
         let printed = String::from_utf8_lossy(&failed.stdout);
         assert!(
@@ -119,8 +125,9 @@ fn an_untouched_skeleton_gets_no_such_advice() {
     let failed = glomer(
         dir,
         &[
-            "challenge",
-            "3a",
+            "test",
+            "-w",
+            "broadcast",
             "-p",
             "kept-skeleton",
             "--clock",

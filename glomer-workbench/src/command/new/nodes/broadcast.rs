@@ -65,22 +65,28 @@ mod tests {
 
     #[test]
     fn challenge_3a_one_node() {
-test(1).run::<super::State>().assert_valid();
+        test(1).run::<super::State>().assert_valid();
     }
 
     #[test]
     fn challenge_3b_five_nodes() {
-test(5).run::<super::State>().assert_valid();
+        test(5).run::<super::State>().assert_valid();
     }
 
     #[test]
     fn challenge_3c_partitions() {
-test(5).nemesis(faults::Partition).run::<super::State>().assert_valid();
+        test(5)
+            .nemesis(faults::Partition)
+            .run::<super::State>()
+            .assert_valid();
     }
 
     /// This goes beyond the challenge: the network also loses, delays and duplicates messages.
     #[test]
     fn beyond_the_challenge_lossy_network() {
-test(5).nemesis(faults::network()).run::<super::State>().assert_valid();
+        test(5)
+            .nemesis(faults::network())
+            .run::<super::State>()
+            .assert_valid();
     }
 }

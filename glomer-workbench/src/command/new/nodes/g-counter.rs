@@ -61,12 +61,18 @@ mod tests {
 
     #[test]
     fn challenge_4_partitions() {
-test(3).nemesis(faults::Partition).run::<super::State>().assert_valid();
+        test(3)
+            .nemesis(faults::Partition)
+            .run::<super::State>()
+            .assert_valid();
     }
 
     /// This goes beyond the challenge: the network also loses and duplicates messages, even those to a store.
     #[test]
     fn beyond_the_challenge_lossy_network() {
-test(3).nemesis(faults::network()).run::<super::State>().assert_valid();
+        test(3)
+            .nemesis(faults::network())
+            .run::<super::State>()
+            .assert_valid();
     }
 }

@@ -71,12 +71,15 @@ mod tests {
 
     #[test]
     fn challenge_5a_one_node() {
-test(1).run::<super::State>().assert_valid();
+        test(1).run::<super::State>().assert_valid();
     }
 
     /// This goes beyond the challenge: nodes stand still for a while.
     #[test]
     fn beyond_the_challenge_pauses() {
-test(1).nemesis(faults::Pause).run::<super::State>().assert_valid();
+        test(1)
+            .nemesis(faults::Pause)
+            .run::<super::State>()
+            .assert_valid();
     }
 }

@@ -70,17 +70,18 @@ mod tests {
 
     #[test]
     fn challenge_6a_one_node() {
-test(1).run::<super::State>().assert_valid();
+        test(1).run::<super::State>().assert_valid();
     }
 
     /// This goes beyond the challenge: nodes stand still for a while.
     #[test]
     fn beyond_the_challenge_three_nodes_with_pauses() {
-test(3)
+        test(3)
             .nemesis(faults::Pause)
             // This allows stale reads, so nodes that do not replicate only get a warning.
             // `glomer challenge 6c` fails them.
             .consistency_models(["read-committed".parse().unwrap()])
-.run::<super::State>().assert_valid();
+            .run::<super::State>()
+            .assert_valid();
     }
 }

@@ -43,12 +43,18 @@ mod tests {
 
     #[test]
     fn challenge_2_partitions() {
-test(3).nemesis(faults::Partition).run::<super::State>().assert_valid();
+        test(3)
+            .nemesis(faults::Partition)
+            .run::<super::State>()
+            .assert_valid();
     }
 
     /// This goes beyond the challenge: nodes also crash and restart, so a counter begins again.
     #[test]
     fn beyond_the_challenge_crashes() {
-test(3).nemesis(faults::all()).run::<super::State>().assert_valid();
+        test(3)
+            .nemesis(faults::all())
+            .run::<super::State>()
+            .assert_valid();
     }
 }
