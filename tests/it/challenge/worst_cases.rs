@@ -273,17 +273,17 @@ mod slow {
     #[ignore = "slow"]
     fn without_the_tracer_challenge_2_runs_in_real_time() {
         let sandbox = Sandbox::new(GLOMER);
-        let (clocks, node) = (sandbox.path("clocks"), bin("solution"));
+        let (inits, node) = (sandbox.path("inits"), bin("solution"));
         sandbox.script(&format!(
-            "#!/bin/sh\necho ${{GLOMER_CLOCK:-real}} >>{clocks:?}\nexec {node} unique_ids\n"
+            "#!/bin/sh\nread -r init\necho \"$init\" >>{inits:?}\n(echo \"$init\"; cat) | {node} unique_ids\n"
         ));
         let (code, text) = sandbox.glomer("challenge 2 --seed 1 --traced false --bin ./node.py");
         assert_eq!(code, Some(0), "{text}");
-        let clocks = sandbox.read("clocks");
-        assert!(
-            !clocks.starts_with("real") && clocks.contains("real"),
-            "{clocks}"
-        );
+
+        // Only in virtual time does `init` offer the clock protocol.
+        let inits = sandbox.read("inits");
+        let offers = Vec::from_iter(inits.lines().map(|init| init.contains("clock")));
+        assert!(offers[0] && offers.contains(&false), "{inits}");
     }
 
     #[test]

@@ -343,7 +343,7 @@ fn programs_are_found_by_name() {
     let ran = glomer(dir.path(), &["2"]);
     assert_eq!(ran.status.code(), Some(255), "{}", stderr(&ran));
     assert!(
-        stdout(&ran).contains("The run of 2 could not be completed.\n"),
+        stdout(&ran).contains("Why: n0 ended at its start"),
         "{}{}",
         stdout(&ran),
         stderr(&ran)

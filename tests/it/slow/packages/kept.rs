@@ -137,7 +137,7 @@ fn an_untouched_skeleton_gets_no_such_advice() {
     let of_command = String::from_utf8_lossy(&failed.stdout).into_owned();
     for printed in [of_command, test(dir, "-p kept-skeleton").1] {
         assert!(
-            printed.contains("Smallest run") && !printed.contains("To keep it"),
+            printed.contains("`todo!()`") && !printed.contains("To keep it"),
             "{printed}"
         );
     }

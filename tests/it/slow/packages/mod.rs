@@ -250,10 +250,13 @@ fn every_skeleton_has_the_test_of_its_solution_and_fails_it() {
         let (passed, printed) = skeletons.test(&name);
         assert!(!passed, "{printed}");
         assert!(!printed.contains("warning: `unsolved"), "{printed}");
-        assert!(
-            printed.contains(&format!("`todo!()` at {name}/src/")),
-            "{printed}"
-        );
+        let panic = if workload == "replica" {
+            "panicked"
+        } else {
+            "`todo!()`"
+        };
+        let location = format!("{panic} at {name}/src/");
+        assert!(printed.contains(&location), "{printed}");
         let page = advised_page(&printed);
         assert!(page.contains("not yet implemented: handle"), "{workload}");
 
