@@ -119,9 +119,15 @@ fn a_failure_that_needs_the_tracer_gets_no_test_that_would_pass() {
             variant,
         ]);
         assert_eq!(code, Some(1), "{text}");
-        assert_eq!(text.contains("#[test]"), has_test, "{text}");
         // Two requests at different nodes suffice.
         assert!(!text.contains("Maelstrom has"), "{text}");
+
+        let node = bin("unsteady");
+        let (code, text) = sandbox.glomer(&format!(
+            "test --schedule store/latest/schedule.json --bin {node} -- {variant}"
+        ));
+        assert_eq!(code, Some(1), "{text}");
+        assert_eq!(text.contains("#[test]"), has_test, "{text}");
     }
 }
 
