@@ -21,8 +21,9 @@ fn a_missed_target_opens_at_the_message_with_the_slowest_value() {
         const opened = find('.now').value;
         const seen = [JSON.parse(find('.event pre').textContent).values, Number(find('.follow input').value),
             find('.event .tag').textContent, all('.lamport .cited.here').length];
+        const address = window.location.hash;
         press('Home');
-        await until(() => find('.now').value !== opened);
+        await until(() => find('.now').value !== opened && window.location.hash !== address);
         find('.headline a').click();
         await until(() => find('.now').value === opened);
         return seen";
