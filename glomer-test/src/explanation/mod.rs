@@ -167,8 +167,10 @@ impl Explanation {
     /// Returns the most telling name for the failure. A `todo!()` needs none.
     #[doc(hidden)]
     pub fn lesson(&self) -> Option<Name> {
-        let name = self.cause.or(self.decisive_reason().map(Reason::finding));
-        name.filter(|_| !self.is_unwritten)
+        if self.is_unwritten {
+            return None;
+        }
+        self.cause.or(self.decisive_reason().map(Reason::finding))
     }
 
     /// Returns whether the decisive reason has the faulty handler with its bug, so that no other event helps.

@@ -150,7 +150,8 @@ impl Tally {
 
     /// Returns the caveats about all runs together. Each run has its own, too.
     pub(crate) fn caveats(&self) -> impl Iterator<Item = SearchCaveat> {
-        let (runs, total) = (self.inconclusive_runs, self.total());
+        let runs = self.inconclusive_runs;
+        let total = self.total();
         let caveat = |name: Name, text: String| SearchCaveat {
             name,
             text,
@@ -163,12 +164,13 @@ impl Tally {
             )
         });
         // Only the seeds of a search stand for their runs.
-        let unrepeatable = self.unrepeatable.filter(|_| total > 1).map(|seed| {
-            caveat(
+        let unrepeatable = match self.unrepeatable {
+            Some(seed) if total > 1 => Some(caveat(
                 Name::Unrepeatable,
                 format!("seed {seed} may not reproduce its run"),
-            )
-        });
+            )),
+            _ => None,
+        };
         inconclusive
             .into_iter()
             .chain(self.demands.caveats())

@@ -100,13 +100,13 @@ impl Layout<'_> {
     }
 
     fn heading(&self) -> String {
-        let size = self
-            .smallest
-            .filter(|_| self.shows_size)
-            .map(|smallest| match smallest {
-                Ok(smallest) => format!("Smallest run: {}", smallest.brief()),
-                Err(not_shrunk) => not_shrunk.to_string(),
-            });
+        let size = match self.smallest {
+            Some(Ok(smallest)) if self.shows_size => {
+                Some(format!("Smallest run: {}", smallest.brief()))
+            }
+            Some(Err(not_shrunk)) if self.shows_size => Some(not_shrunk.to_string()),
+            _ => None,
+        };
         let heading = [self.errors_of_whole_run(), size, self.settings()];
         Vec::from_iter(heading.into_iter().flatten()).join("\n")
     }

@@ -279,7 +279,8 @@ mod slow {
     #[ignore = "slow"]
     fn without_the_tracer_challenge_2_runs_in_real_time() {
         let sandbox = Sandbox::new(GLOMER);
-        let (inits, node) = (sandbox.path("inits"), bin("solution"));
+        let inits = sandbox.path("inits");
+        let node = bin("solution");
         sandbox.script(&format!(
             "#!/bin/sh\nread -r init\necho \"$init\" >>{inits:?}\n(echo \"$init\"; cat) | {node} unique_ids\n"
         ));

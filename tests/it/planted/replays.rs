@@ -109,7 +109,7 @@ fn each_planted_bug_fails_its_schedule_for_its_own_reason() {
 #[test]
 fn the_correct_nodes_pass_these_schedules() {
     for (name, test) in bugs() {
-        // Some schedules are older than the probes, and without these, their few operations show nothing.
+        // Some schedules were recorded without probes. Such a small replay is inconclusive unless it has them.
         let test = regression(name, test).probes(true);
         let seeds = (0..VARIANTS).chain([recorded_seed(name)]);
         let tests = test.seeds(seeds).run_programs(node(name, true));

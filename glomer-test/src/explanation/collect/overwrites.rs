@@ -25,6 +25,10 @@ pub(super) fn evidence<'a>(focus: &Focus, index: &Index<'_>) -> Option<Evidence<
         return None;
     }
     let writes = client_writes(index);
+    if writes.is_empty() {
+        return None;
+    }
+
     let is_cited = |write: &ClientWrite| focus.operations.contains(&write.operation);
     let cites_write = writes.iter().any(is_cited);
     let is_blamed = |call: &StoreCall| {

@@ -211,10 +211,10 @@ pub fn run(args: &Args) -> io::Result<ExitCode> {
     // If the crate has the name of another challenge, a sibling in its workspace may run instead.
     let package = workspace.map_or(String::new(), |_| format!(" --package {name}"));
     // A learner begins with the first challenge of the workload.
-    let first = challenge::first_of(node.workload).filter(|_| args.skeleton);
-    let run = first
-        .map(|name| format!("challenge {name}"))
-        .or(node.run.map(str::to_owned));
+    let run = match challenge::first_of(node.workload) {
+        Some(first) if args.skeleton => Some(format!("challenge {first}")),
+        _ => node.run.map(str::to_owned),
+    };
     let run = run.map(|run| format!("{glomer} {run}{package}"));
     let steps = steps(run, has_alias);
     write(
